@@ -89,29 +89,28 @@ foreach(bug ROLE_STEP_EARLY ROLE_STEP_REPEATED PART_GOES_TO_NEW_DEVICE LATER_PAR
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults default,roles --seed 1 --count 100)
 endforeach()
 wp_bug_test(test_sim_bug_UNNAMED_COVER_CALLED UNNAMED_COVER_CALLED
-  COMMAND wardpost-sim --level 5 --faults default,roles --seed 1 --count 20)
+  COMMAND wardpost-sim --faults default,roles --seed 1 --count 20)
 if(WP_BUG_TESTS)
   # The breach names its page, and the story has the page's submit, the wrong step and the mailbox that got the key.
-  wp_test(test_sim_breach_story COMMAND wardpost-sim --level 5 --faults default,roles --seed 1 --count 20 ENV WP_BUG=UNNAMED_COVER_CALLED)
+  wp_test(test_sim_breach_story COMMAND wardpost-sim --faults default,roles --seed 1 --count 20 ENV WP_BUG=UNNAMED_COVER_CALLED)
   set_tests_properties(test_sim_breach_story PROPERTIES PASS_REGULAR_EXPRESSION
     "I41 at [^\n]* page [-0-9a-f]+.*story of page [-0-9a-f]+.*[*] lab submits it.*[*] shard .: COVER .*[*] the mailbox of [^ ]+ gets a notice")
 endif()
-# The rules of feature level 5.
 wp_bug_test(test_sim_bug_STORING_ENDS_PAGE STORING_ENDS_PAGE
-  COMMAND wardpost-sim --level 5 --faults teams,roles --seconds 20 --seed 1 --count 40)
+  COMMAND wardpost-sim --faults teams,roles --seconds 20 --seed 1 --count 40)
 wp_bug_test(test_sim_bug_DEFERRED_TEXT_NOT_READ DEFERRED_TEXT_NOT_READ
-  COMMAND wardpost-sim --level 5 --faults teams,roles --seconds 20 --seed 1 --count 40)
-# The rules of feature level 4, in a ward that has time to work.
+  COMMAND wardpost-sim --faults teams,roles --seconds 20 --seed 1 --count 40)
+# A ward that has time to work.
 foreach(bug FALLBACK_SKIPPED DEFERRED_PAGE_NEVER_STARTS STORED_COUNTS_AS_SHOWN HELPDESK_WIPES_ALONE)
-  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --level 4 --faults teams --seconds 20 --seed 1 --count 60)
+  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults teams --seconds 20 --seed 1 --count 60)
 endforeach()
 wp_bug_test(test_sim_bug_OWNER_NOT_AWAITED OWNER_NOT_AWAITED
-  COMMAND wardpost-sim --level 4 --faults teams,recall,roles --seconds 20 --seed 17 --count 60)
+  COMMAND wardpost-sim --faults teams,recall,roles --seconds 20 --seed 17 --count 60)
 foreach(bug SHARED_INDEX_KEEPS_ROW RECEIPT_NAMES_ONE_MEMBER)
-  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --level 4 --seed 1 --count 100)
+  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --seed 1 --count 100)
 endforeach()
 foreach(bug PACK_INDEX_KEEPS_ROW PACK_LOSES_WAITING_TEXT)
-  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --level 5 --seed 1 --count 100)
+  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --seed 1 --count 100)
 endforeach()
 # The same with a hospital system that repeats its pages.
 wp_test(test_sim_repeats COMMAND wardpost-sim --faults default,repeats --seed 1 --count ${narrow_seeds} TIMEOUT 600)
@@ -124,16 +123,11 @@ wp_test(test_sim_groups COMMAND wardpost-sim --faults default,groups --seed 1 --
 foreach(bug REMOVED_MEMBER_SERVED STAT_FOLLOWS_NEW_MEMBER LEAVER_STAYS_IN_GROUPS)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults default,groups --seed 1 --count 40)
 endforeach()
-# A request that added a leaver is repeated after its author's removal.
-wp_test(test_sim_groups_leaver_added COMMAND wardpost-sim --seed 101422 --level 3 --seconds 5 --faults default,paging-no-rings)
 # Roles, recall, repeats and groups at once. The ward's pages are then recalled and replaced too.
 math(EXPR together_seeds "${sim_seeds} / 10")
 wp_test(test_sim_together COMMAND wardpost-sim --faults default,paging-no-rings --seed 1 --count ${together_seeds} TIMEOUT 600)
-# A run must also end, and repeat its digests, at a level that lacks what its scenarios need.
-foreach(level 1 2 3 4 5)
-  wp_test(test_sim_level_${level}
-    COMMAND wardpost-sim --level ${level} --faults default,paging-no-rings --seconds 5 --count 3 --digest --twice)
-endforeach()
+# A run must repeat its digests.
+wp_test(test_sim_twice COMMAND wardpost-sim --faults default,paging-no-rings --seconds 5 --count 8 --digest --twice)
 # A name that is not in the table must abort the program, so that it cannot count as a bug found.
 wp_test(test_sim_unknown_bug COMMAND sh -c "ulimit -c 0 && $0 --help && exit 1 || test $? = 134" $<TARGET_FILE:wardpost-sim>
   ENV WP_BUG=NO_SUCH_BUG)
@@ -171,9 +165,9 @@ wp_bug_test(test_sim_bug_REVOCATION_NOT_STORED REVOCATION_NOT_STORED COMMAND war
 wp_bug_test(test_sim_bug_ATTACH_EPOCH_RESTARTS ATTACH_EPOCH_RESTARTS COMMAND wardpost-sim --seed 41 --count 200 TIMEOUT 600)
 wp_bug_test(test_sim_bug_COPIES_REPEAT_AFTER_ATTACH COPIES_REPEAT_AFTER_ATTACH COMMAND wardpost-sim --seed 1 --count 200 TIMEOUT 600)
 # The product's own comparison must take place, and must be what finds a replica that diverges.
-wp_test(test_sim_digests COMMAND wardpost-sim --level 6 --seed 1 --count 5 --expect I7-digest)
+wp_test(test_sim_digests COMMAND wardpost-sim --seed 1 --count 5 --expect I7-digest)
 wp_bug_test(test_sim_bug_ACTIVITY_TIME_ROUNDED ACTIVITY_TIME_ROUNDED PASSES
-  COMMAND sh -c "$0 --level 6 --seed 1 --count 20 | grep 'I7.*warns that'" $<TARGET_FILE:wardpost-sim>)
+  COMMAND sh -c "$0 --seed 1 --count 20 | grep 'I7.*warns that'" $<TARGET_FILE:wardpost-sim>)
 # A router whose malloc fails during an apply must stop.
 wp_test(test_sim_allocations COMMAND wardpost-sim --faults default,allocations --seed 1 --count 10 --expect I7-allocation
   ENV ASAN_OPTIONS=allocator_may_return_null=1)
@@ -197,11 +191,11 @@ wp_bug_test(test_sim_bug_DEADLINE_FOLLOWS_WALL_CLOCK DEADLINE_FOLLOWS_WALL_CLOCK
   COMMAND wardpost-sim --faults default,clock-steps --seed 1 --count 40)
 # The same while two bridges ring people about their STAT messages.
 wp_sim_expect(expect I70-rung I71-begins I71-ends I72-alone)
-wp_test(test_sim_rings COMMAND wardpost-sim --level 5 --faults default,rings --seed 1 --count ${together_seeds} ${expect} TIMEOUT 600)
+wp_test(test_sim_rings COMMAND wardpost-sim --faults default,rings --seed 1 --count ${together_seeds} ${expect} TIMEOUT 600)
 wp_bug_test(test_sim_bug_UNANNOUNCED_RING_COUNTS UNANNOUNCED_RING_COUNTS
-  COMMAND wardpost-sim --level 5 --faults default,rings --seed 1 --count 40)
+  COMMAND wardpost-sim --faults default,rings --seed 1 --count 40)
 foreach(bug RING_CLAIMED_TWICE LOST_RING_COUNTS RING_OUTLASTS_STAT)
-  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --level 4 --faults default,rings --seed 1 --count 40)
+  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults default,rings --seed 1 --count 40)
 endforeach()
 # The usual faults while a person with history replaces phones and works shifts.
 wp_sim_expect(expect I80-delivered I80-secret I80-waiting)

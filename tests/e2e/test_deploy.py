@@ -188,7 +188,7 @@ def test_systemd_takes_the_timers(installed, job):
     assert complaints(service) == complaints(service.with_suffix(".timer")) == []
 
 
-@pytest.mark.parametrize("name", ["journal@", "console", "console-tunnel", "sign-in", "sign-in-tunnel"])
+@pytest.mark.parametrize("name", ["journal@", "console", "sign-in"])
 def test_systemd_takes_the_units_of_the_tools(installed, name):
     unit = unit_of(installed, name)
     done = run(need_program("systemd-analyze"), "verify", unit, check=0)

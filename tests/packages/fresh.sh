@@ -7,7 +7,7 @@ id wardpost-{router,gateway,bridge,journal,console}
 ls /usr/share/man/man{1/wardpost{,ctl}.1,8/wardpost-{router,gateway,bridge,journal}.8}.gz /usr/share/bash-completion/completions/wardpost{,ctl} \
     /lib/systemd/system/wardpost-{router,gateway,bridge,clock-wait}.service /usr/lib/systemd/user/wardpost-agent.service \
     /lib/systemd/system/wardpost-{backup,directory}.{service,timer} \
-    /lib/systemd/system/wardpost-{journal@,console,console-tunnel,sign-in,sign-in-tunnel}.service \
+    /lib/systemd/system/wardpost-{journal@,console,sign-in}.service \
     /usr/share/doc/{wardpost-{router,gateway,bridge,tools,client},libwardpost0}/third-party-notices \
     /usr/share/doc/wardpost/examples/nginx-console.conf /usr/share/wardpost/{web,console}/licenses.txt \
     /usr/share/doc/wardpost/{index.html,search/search_index.js,operator/install.{md,html}} \

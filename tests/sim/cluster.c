@@ -52,11 +52,6 @@ struct sim_gateway *sim_gateway_of(const struct sim_process *process)
     return gateway ? &sim_cluster.gateways[process->index - SIM_ROUTERS_MAX] : NULL;
 }
 
-bool sim_cluster_supports(uint8_t command)
-{
-    return wp_command_find(command)->level <= sim_cluster.last_level;
-}
-
 static void keys_make(struct wp_keypair *keys)
 {
     uint8_t raw[32];
@@ -114,7 +109,7 @@ static struct wp_roster *roster_form(struct sim_router *router, uint32_t *ret_se
     WP_ASSERT(error == WP_OK);
     const struct wp_roster *newest = sim_roster_newest();
     if (!(newest && newest->version > 0)) { /* Later starts propose the highest level. */
-        roster->feature_level = sim_cluster.level;
+        roster->feature_level = sim_cluster.first_level;
     }
     wp_policy_put(roster, WP_POLICY_INTEGRATIONS_TO_TEAMS, sim_cluster.plain_to_teams ? "plain" : "sealed");
     if (!sim_cluster.has_real_phones) {

@@ -62,6 +62,7 @@ struct sim_cluster {
     bool plain_to_teams; /* policy integrations_to_teams */
     uint32_t level;      /* The feature level that no shard may exceed; the upgrade raises it. */
     uint64_t jump_remembered_us; /* Until then, a router may remember a clock that had jumped. */
+    uint32_t first_level; /* That of the first roster. One below the floor must rise before anything is served. */
     uint32_t last_level; /* The feature level at which the run ends. */
     bool disaster;       /* This run loses a majority. */
     uint64_t epoch;      /* 0 until the recovery. */
@@ -75,8 +76,6 @@ extern struct sim_cluster sim_cluster;
 void sim_cluster_create(uint32_t routers, uint32_t gateways);
 void sim_cluster_destroy(void);
 
-/* Whether the run reaches the feature level of this command of a shard. */
-bool sim_cluster_supports(uint8_t command);
 
 /* One more machine with an empty disk, not started; NULL: there are as many as may be. */
 struct sim_router *sim_router_add(void);

@@ -147,7 +147,6 @@ static bool recover(void)
         sim_chronicle_all("router-%u recovers from %u survivors", disaster.first + 1, count);
         sim_salvage_finished(rebuild);
         sim_cluster.epoch = rebuild->epoch.number;
-        sim_cluster.level = sim_cluster.level < 2 ? 2 : sim_cluster.level; /* Epochs need level 2. */
         sim_replicas_forget();
         sim_disk_free(&sim_cluster.routers[disaster.first]);
         sim_cluster.routers[disaster.first].image = wp_sim_crash(store, sim_random(UINT64_MAX));

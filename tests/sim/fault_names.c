@@ -32,18 +32,18 @@ static const struct fault_name names[] = {
     {"routers", SIM_FAULT_ROUTERS, "routers are added, drained, removed and replaced"},
     {"teams", SIM_FAULT_TEAMS, "teams and devices change"},
     {"rollback", SIM_FAULT_ROLL_BACK, "with disk: a disk may be rolled back to an earlier state"},
-    {"disaster", SIM_FAULT_DISASTER, "first a majority is lost, and the cluster is recovered (from level 2)"},
+    {"disaster", SIM_FAULT_DISASTER, "first a majority is lost, and the cluster is recovered"},
     {"allocations", SIM_FAULT_ALLOCATIONS, "a malloc fails while a replica applies an entry"},
     {"narrow", SIM_FAULT_NARROW, "links to gateways take one delivery at a time"},
     {"recall", SIM_FAULT_RECALL, "senders recall messages, and cancel and replace pages"},
     {"repeats", SIM_FAULT_REPEATS, "a hospital system repeats its pages at two bridges"},
     {"roles", SIM_FAULT_ROLES, "the ward has on-call roles"},
     {"groups", SIM_FAULT_GROUPS, "people start and change groups"},
-    {"clock-steps", SIM_FAULT_TIME, "all clocks are stepped, and the operator sets the time (from level 4)"},
-    {"rings", SIM_FAULT_RINGS, "two bridges ring people about their STAT messages (from level 4)"},
-    {"history", SIM_FAULT_HISTORY, "a person has history and shift devices (from level 5)"},
+    {"clock-steps", SIM_FAULT_TIME, "all clocks are stepped, and the operator sets the time"},
+    {"rings", SIM_FAULT_RINGS, "two bridges ring people about their STAT messages"},
+    {"history", SIM_FAULT_HISTORY, "a person has history and shift devices"},
     {"phones", SIM_FAULT_PHONES,
-        "real phones play a ward's day, in place of every other scenario (from level 6)"},
+        "real phones play a ward's day, in place of every other scenario"},
 };
 
 #define NAME_COUNT (sizeof names / sizeof names[0])

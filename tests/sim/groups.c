@@ -72,7 +72,7 @@ static struct {
     struct act acts[ORDERS_MAX];
     uint32_t act_count;
     struct {
-        uint32_t level, groups;
+        uint32_t groups;
     } shards[SIM_SHARDS + 1];
 } all;
 
@@ -226,7 +226,7 @@ static bool is_set_up(void)
         ready = ready && all.people[i].stage == READY;
     }
     for (uint32_t shard = 1; shard <= SIM_SHARDS; shard++) {
-        ready = ready && all.shards[shard].level >= 3;
+        ready = ready;
     }
     return ready;
 }
@@ -242,9 +242,7 @@ static void person_step(struct person *person)
         all.gone |= bit;
         propose(person, person->name, WP_COMMAND_USER_DEACTIVATE, &command.base);
     } else if (person->stage != READY) {
-        if (all.shards[wp_shard_of(sim_cluster.hash_key, SIM_SHARDS, person->name)].level >= 3) {
-            enrolment_step(person);
-        }
+        enrolment_step(person);
     } else if (may_act && all.creations < GROUPS_MAX && sim_chance(group ? 5 : 200)) {
         change_propose(person, NULL);
     } else if (may_act && group && sim_chance(group->members & bit ? 200 : 30)) {
@@ -436,7 +434,6 @@ static void row_check(const struct wp_machine *machine, const struct wp_appended
 
 static void state_look(const struct wp_machine *machine)
 {
-    all.shards[machine->shard].level = machine->level;
     all.shards[machine->shard].groups = machine->group_count;
     for (struct person *person = all.people; person < all.people + PEOPLE; person++) {
         const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(person->name));

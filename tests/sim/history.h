@@ -39,8 +39,7 @@ struct sim_message {
     bool is_page;                     /* It is a STAT for somebody other than its sender. */
     uint32_t raises;                  /* Place + 1 of the STAT that it sends again after a recovery. */
     bool to_holder;                   /* the person of holder.h is a recipient */
-    bool rerouted;                    /* that person's shard was at feature level 2 before it was sent */
-    bool prompt;                      /* and at level 3, where nothing waits for a locked phone */
+    bool rerouted;                    /* its recipient was a person before it was sent */
     uint64_t sealed_for;              /* that person's phones, if its sender encrypted it */
     uint32_t holder_key;              /* That person's mailbox key, if it has a part for one (replay.c). */
     bool is_on_holder_phone;          /* One of those phones has got it. */

@@ -47,9 +47,8 @@ struct phone {
 struct view {
     uint64_t index;
     uint64_t epoch, journalled;
-    bool exists, deactivated, person, upgraded, prompt, off_duty;
+    bool exists, deactivated, person, off_duty;
     uint64_t phones, locked, with_prekey, with_push;
-    bool can_mute;
 };
 
 static char user_name[] = SIM_HOLDER_NAME;
@@ -191,7 +190,7 @@ static void phone_subscribe(struct phone *phone)
     mute.address = wp_lend_text(SIM_MUTED_NAME);
     mute.until_ms = UINT64_MAX;
     choice.mutes = &mutes;
-    choice.n_mutes = holder.view.can_mute;
+    choice.n_mutes = 1;
     phone->push.choice = &choice;
     order(WP_COMMAND_PUSH_SET, &phone->push.base, phone);
 }
@@ -216,7 +215,7 @@ static void phone_change(const struct view *view)
     } else if (sim_chance(300)) {
         bool locked = view->locked & bit_of(phone);
         order(WP_COMMAND_DEVICE_LOCK, locked ? &phone->unlock.base : &phone->lock.base, phone);
-    } else if (view->upgraded && sim_chance(400)) {
+    } else if (sim_chance(400)) {
         grant(phone);
     } else if (count < PHONES_AT_ONCE && sim_chance(600)) {
         grant(NULL);
@@ -226,10 +225,10 @@ static void phone_change(const struct view *view)
 }
 
 /* Every fourth link is withdrawn before it is used, by one command or the other. */
-static void link_use(const struct view *view)
+static void link_use(void)
 {
     struct phone *phone = holder.granted;
-    if (view->prompt && holder.grant_sure && !phone->withdrawn && holder.phone_count % 4 == 2) {
+    if (holder.grant_sure && !phone->withdrawn && holder.phone_count % 4 == 2) {
         phone->withdrawn = true;
         if (holder.phone_count % 8 == 2) {
             order(WP_COMMAND_GRANTS_VOID, &holder.void_links.base, phone);
@@ -259,24 +258,24 @@ static void command_choose(const struct view *view)
     if (!view->exists) {
         order(WP_COMMAND_USER_ADD, &holder.add.base, NULL);
     } else if (holder.leaving) {
-        if (view->upgraded && !view->deactivated && !sim_replay_has_shift()) { /* That must end by itself. */
+        if (!view->deactivated && !sim_replay_has_shift()) { /* That must end by itself. */
             order(WP_COMMAND_USER_DEACTIVATE, &holder.deactivate.base, NULL);
         }
     } else if (view->deactivated) {
         order(WP_COMMAND_USER_REUSE, &holder.reuse.base, NULL);
     } else if (holder.granted) {
-        link_use(view);
+        link_use();
     } else if (!view->phones) {
         grant(NULL);
-    } else if (view->upgraded && (view->phones & ~view->with_push)) {
+    } else if ((view->phones & ~view->with_push)) {
         phone_subscribe(&holder.phones[__builtin_ctzll(view->phones & ~view->with_push)]);
-    } else if (view->upgraded && view->off_duty != (holder.phone_count % 4 != 0)) {
+    } else if (view->off_duty != (holder.phone_count % 4 != 0)) {
         duty_change(view);
-    } else if (view->upgraded && view->locked && !holder.released) {
+    } else if (view->locked && !holder.released) {
         holder.released = true;
         holder.release.all = true;
         order(WP_COMMAND_DEVICE_RELEASE, &holder.release.base, NULL);
-    } else if (view->upgraded && sim_chance(sim_replay_present() ? 20 : 150)) {
+    } else if (sim_chance(sim_replay_present() ? 20 : 150)) {
         order(WP_COMMAND_USER_DEACTIVATE, &holder.deactivate.base, NULL);
     } else {
         phone_change(view);
@@ -312,12 +311,12 @@ static void step(void *context, uint64_t argument)
             holder.granted->withdrawn = false;
         }
         holder.order = NULL;
-        bool subscribes = holder.view.upgraded && (holder.view.phones & ~holder.view.with_push);
+        bool subscribes = (holder.view.phones & ~holder.view.with_push);
         uint64_t pause_us_max = sim_replay_present() ? PAUSE_US_MAX / 4 : PAUSE_US_MAX;
         bool pauses = (holder.view.phones || sim_replay_present()) && !subscribes;
         holder.next_us = sim_now_us() + (pauses ? sim_random(pause_us_max) : 0);
     }
-    bool may_leave = sim_cluster.plain_to_teams && holder.view.upgraded && holder.view.phones;
+    bool may_leave = sim_cluster.plain_to_teams && holder.view.phones;
     if (!holder.order && may_leave && transfer_stalled()) {
         order(WP_COMMAND_USER_DEACTIVATE, &holder.deactivate.base, NULL);
     } else if (!holder.order && sim_now_us() >= holder.next_us) {
@@ -340,8 +339,7 @@ bool sim_holder_present(void)
 void sim_holder_address(struct sim_message *message)
 {
     message->to_holder = holder.present;
-    message->rerouted = holder.view.upgraded && holder.view.person;
-    message->prompt = holder.view.prompt;
+    message->rerouted = holder.view.person;
 }
 
 void sim_holder_seal(struct sim_message *message, struct wp_buffer *out)
@@ -412,9 +410,7 @@ static void row_look(
     if ((message->sealed_for || message->holder_key) && (owed & ~sealed_for)) {
         sim_breach("I11", "a person's message %u waits for a phone that cannot decrypt it", message->place);
     }
-    /* Only what a gateway encrypted may wait for a locked phone, and only below feature level 3. */
-    uint64_t readers = message->sealed_for || fanned_out || message->prompt ? usable : view->phones;
-    if ((usable & view->with_prekey) && !(owed & readers)) {
+    if ((usable & view->with_prekey) && !(owed & usable)) {
         sim_breach("I11", "message %u is neither returned nor passed to a usable phone", message->place);
     }
 }
@@ -425,7 +421,7 @@ static void journal_look(const struct view *before, const struct view *after, ui
 {
     uint64_t changed = before->phones & (~after->phones | (before->locked ^ after->locked));
     changed &= ~(sim_replay_retired(time_ms) & ~after->phones & ~before->locked);
-    if (before->upgraded && before->epoch == after->epoch &&
+    if (before->epoch == after->epoch &&
         after->journalled < before->journalled + (uint64_t)__builtin_popcountll(changed)) {
         sim_breach("I11", "a lock, unlock or removal is not in the journal");
     }
@@ -450,10 +446,7 @@ void sim_holder_look(const struct wp_machine *machine, uint64_t index)
         .exists = true,
         .deactivated = mailbox->deactivated_ms != 0,
         .person = mailbox->kind == WP_USER_PERSON,
-        .upgraded = machine->level >= 2,
-        .off_duty = wp_machine_duty(machine, user_name).off_duty,
-        .can_mute = machine->level >= 5,
-        .prompt = machine->level >= 3};
+        .off_duty = wp_machine_duty(machine, user_name).off_duty};
     if (index > holder.view.index && holder.view.deactivated && !view.deactivated) {
         holder.reused_index = index;
         holder.reused_ms = sim_elapsed_ms(machine, machine->time_ms);

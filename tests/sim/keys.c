@@ -41,7 +41,6 @@ struct message {
     char sender[WP_ADDRESS_SIZE], address[WP_ADDRESS_SIZE];
     uint64_t sent_us;
     bool has_covers, is_link, to_group, skips_fallback, has_held;
-    bool predates_held; /* Below feature level 3 a gateway removes held parts, but the ward has no gateway. */
     struct list further;     /* The sender's choices, the readers of forwards, and the members with copies. */
     struct list part_owners; /* For whom its sender has made key parts. */
     const struct message *page;           /* Of a linked message, a recall or a resend. */
@@ -109,7 +108,6 @@ static struct message *message_add(const uint8_t *id, const char *sender)
     memcpy(message->id, id, WP_UUID_SIZE);
     snprintf(message->sender, sizeof message->sender, "%s", sender);
     message->sent_us = sim_now_us();
-    message->predates_held = sim_stat_level() < 3;
     int error = wp_names_insert(&messages, message, wp_names_hash(message_key(message)));
     WP_ASSERT(!error);
     return message;
@@ -351,7 +349,7 @@ static void row_count(const struct row *row, const struct message *message)
     } else if (message->lowest_order && !is_named_directly(message, row->user)) {
         sim_count(&named_earlier);
     }
-    if (message->has_held && !message->predates_held) {
+    if (message->has_held) {
         sim_count(&held_removed);
     }
 }
@@ -401,7 +399,7 @@ static void row_check(const struct row *row)
     if (is_notice(row)) {
         released_check(row, message);
     }
-    if (!message->predates_held && has_held_parts(row->envelope)) {
+    if (has_held_parts(row->envelope)) {
         sim_breach(
             "I41", "the held parts of page %s enter the mailbox of %s", sim_id_text(row->id), row->user);
     }

@@ -64,7 +64,7 @@ static void step_take(void *context, uint64_t argument)
 {
     struct sim_order *order = leaver.orders[leaver.done];
     if (sim_order_pursue(order)) {
-        if (order->error == WP_E_FEATURE_LEVEL || order->error == WP_E_NO_SPACE) {
+        if (order->error == WP_E_NO_SPACE) {
             order->answered = false;
         } else if (order->error &&
                    !(order->error == WP_E_EXISTS && order->command == WP_COMMAND_DEVICE_ADD)) {

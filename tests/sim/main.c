@@ -301,7 +301,7 @@ static bool option_take(int choice)
         return true;
     case 'e':
         plan.options.level = (uint32_t)number_of(optarg);
-        return plan.options.level >= WP_FEATURE_LEVEL_MIN && plan.options.level <= WP_FEATURE_LEVEL_MAX;
+        return plan.options.level >= WP_FEATURE_LEVEL_FLOOR && plan.options.level <= WP_FEATURE_LEVEL_MAX;
     case 'd':
         sim_digest_on = true;
         return true;
@@ -365,12 +365,8 @@ int main(int argc, char **argv)
             return 64;
         }
     }
-    if (plan.options.level == 1 && plan.options.kinds & SIM_FAULT_DISASTER) {
-        fputs("wardpost-sim: a recovery (--faults disaster) needs feature level 2\n", stderr);
-        return 64;
-    }
     if (sim_run_left_out(&plan.options)) {
-        fputs("wardpost-sim: left out, because of --level, disaster or phones: ", stderr);
+        fputs("wardpost-sim: left out, because of disaster or phones: ", stderr);
         sim_fault_names_print(sim_run_left_out(&plan.options), stderr);
         fputc('\n', stderr);
     }

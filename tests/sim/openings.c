@@ -15,8 +15,6 @@
 #define UNREPORTED_MAX 1024U
 
 SIM_CHECK(i46_climbs, "I46-climbs", "an urgent page that nobody has taken goes to a cover at its deadline");
-SIM_HAZARD(returned_page_stays, "returned-page-stays",
-    "below level 6, a queued page ends for want of a successor, and does not follow its role or team");
 
 /* What each person has opened, in order. The reports from `next` on are still to be sent. */
 static struct unreported {
@@ -302,9 +300,7 @@ const char *sim_openings_unfinished(void)
                 page - sim_pages, page->address);
         }
         int missed = newcomer_missed(page);
-        if (missed >= 0 && page->level < 6 && sim_screens_sight(page->id)->is_returned) {
-            sim_count_once(&returned_page_stays, &page->has_stayed);
-        } else if (missed >= 0) {
+        if (missed >= 0) {
             return sim_text("page %td is unopened, and has not followed %s to %s", page - sim_pages,
                 page->address, sim_ward_user(missed));
         }

@@ -329,7 +329,7 @@ static bool step_second(struct plan *plan)
     return step_add(plan);
 }
 
-/* It is refused until the cluster is upgraded, and while the router that is asked misses one of the others.
+/* It is refused while the router that is asked misses one of the others.
  */
 static bool step_replicate(struct plan *plan)
 {
@@ -445,9 +445,6 @@ static void plan_begin(const struct script *script)
     bool pilot =
         sim_cluster.founder_count < ACTIVE_MIN; /* One copy stays where it is, until there are three. */
     if (plan->script || (pilot && operator.grown)) {
-        return;
-    }
-    if (pilot && sim_cluster.last_level < wp_meta_level(WP_META_REPLICATION)) {
         return;
     }
     script = pilot ? &grow : script;

@@ -1,6 +1,6 @@
 /* I14, I18, I45 and I46 judge by what people were shown and did, and by what senders and operators are told.
  * The ward's phones read the envelopes in their mailboxes (screens.h). A person is shown a stored message
- * later, newest first, and says truthfully whether the text was shown. At level 5, phones sleep, nurses
+ * later, newest first, and says truthfully whether the text was shown. Phones sleep, nurses
  * overlook one message in four for good, and a page has held key parts for three people in four. Once the
  * faults end, only the fallback and the last resort read what is left. With roles, six wards in ten are
  * steady: people are seldom busy and keep their phones, so that many pages are opened. Three runs in ten have
@@ -8,12 +8,8 @@
  *
  * The checks allow for the following:
  *
- * - A page is judged by the lowest feature level of any shard when it began. Below level 4, a stored text
- *   counts as seen, a replacement ends a page, and I14 leaves out alert keys. So long as a shard is below
- *   level 4, a notice that a former holder's new phone inherits counts as the text.
- * - At level 4, a page below STAT counts as delivered once a recipient's phone has stored it. At level 5 that
- *   holds only for a routine page, and under the default policy for a system's urgent page that corrects
- *   nothing that somebody has seen. Delivery counts as opening for the nurse with old phones.
+ * - A routine page counts as delivered once a recipient's phone has stored it. Under the default policy, so does a
+ *   system's urgent page that corrects nothing that somebody has seen.
  * - Shards hear of each other late. A warning is false only if the opening had passed through all outboxes by
  *   then.
  * - Following an address is checked for people whose phones have not changed meanwhile.
@@ -24,7 +20,7 @@
  * - Held parts do not travel with the copies that a team's shard fans out. A member on another shard whose
  *   copy is outdated may get only a notice.
  * - A gateway's copies bring the text to the members' shards. A round that begins before the home has heard
- *   from any of those may first give only a notice. From level 6, the fallback and the last resort must then
+ *   from any of those may first give only a notice. The fallback and the last resort must then
  *   get the text.
  * - An urgent deadline is missed once one leader of the home has applied entries for a further second. For a
  *   team, it counts from when the home has a trace.
@@ -135,14 +131,14 @@ bool sim_act_done_by(const struct sim_act *act, uint64_t time_us)
 
 bool sim_page_may_climb(const Wp__Header *header)
 {
-    return sim_cluster.urgent_climbs && sim_cluster.last_level >= 6 && header->lane == WP__LANE__URGENT &&
+    return sim_cluster.urgent_climbs && header->lane == WP__LANE__URGENT &&
            header->sealing == WP__SEALING__DEVICE && header->purpose == WP__PURPOSE__PURPOSE_PAGE;
 }
 
 void sim_pages_send(const Wp__Header *header, uint32_t planned)
 {
     all.last = NULL;
-    if (sim_stat_level() < 4 || sim_page_count == SIM_PAGES_MAX) {
+    if (sim_page_count == SIM_PAGES_MAX) {
         return;
     }
     struct sim_page *page = all.last = &sim_pages[sim_page_count++];
@@ -157,7 +153,6 @@ void sim_pages_send(const Wp__Header *header, uint32_t planned)
         .purpose = header->purpose,
         .is_update = header->is_update,
         .expires = header->ttl_ms > 0,
-        .level = sim_stat_level(),
         .home = wp_shard_of(sim_cluster.hash_key, SIM_SHARDS, header->recipient),
         .off_duty = all.off_duty,
         .planned = planned,
@@ -166,7 +161,7 @@ void sim_pages_send(const Wp__Header *header, uint32_t planned)
     page->has_deadline = all.shards[page->home].has_deadline;
     page->reroutes_unopened = all.shards[page->home].reroutes_unopened;
     page->may_climb = sim_page_may_climb(header);
-    page->climbs = page->may_climb && page->level >= 6 && all.shards[page->home].urgent_climbs;
+    page->climbs = page->may_climb && all.shards[page->home].urgent_climbs;
     memcpy(page->id, header->message_id.data, WP_UUID_SIZE);
     if (page->has_key) {
         memcpy(page->alert, header->alert.data, WP_ALERT_SIZE);
@@ -260,7 +255,7 @@ const uint8_t *sim_pages_seen_key(void)
 
 bool sim_page_awaits_opening(const struct sim_page *page)
 {
-    if (page->level < 5 || page->lane == WP__LANE__STAT || page->is_plain) {
+    if (page->lane == WP__LANE__STAT || page->is_plain) {
         return false;
     }
     if (page->from_person && page->purpose != WP__PURPOSE__PURPOSE_PAGE) {
@@ -271,8 +266,7 @@ bool sim_page_awaits_opening(const struct sim_page *page)
 
 bool sim_page_has_list(const struct sim_page *page)
 {
-    return page->is_accepted && page->level >= 5 &&
-           (page->lane == WP__LANE__STAT || sim_page_awaits_opening(page));
+    return page->is_accepted && (page->lane == WP__LANE__STAT || sim_page_awaits_opening(page));
 }
 
 uint64_t sim_page_home_ms(const struct sim_page *page)

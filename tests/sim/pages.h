@@ -1,4 +1,4 @@
-/* The ward's pages from feature level 4 (ward.h): what each sender submitted and was told, and what people
+/* The ward's pages (ward.h): what each sender submitted and was told, and what people
  * did about it. The checks share these records, which know nothing of the path that the cluster chose. Sets
  * of users have a bit for each place in the ward. */
 #ifndef WP_SIM_PAGES_H
@@ -28,7 +28,7 @@ struct sim_page {
     bool may_climb, climbs;               /* These differ if it was sent around an upgrade. */
     bool has_stayed;                      /* It was counted for not following its address. */
     bool had_reader_as_holder;            /* A holder of its role had its text as a correction. */
-    uint32_t level, home, sealed_for;
+    uint32_t home, sealed_for;
     uint32_t first_holder; /* Who held its role when it was sent. */
     uint32_t off_duty;     /* The nurses who have been off duty ever since before it was sent. */
     uint32_t planned;      /* For whom its sender makes held key parts. */
@@ -72,7 +72,7 @@ void sim_pages_submitted(uint32_t members, int error);
 bool sim_page_may_climb(const Wp__Header *header);
 /* Returns NULL for any other message. */
 struct sim_page *sim_page_find(const uint8_t *id);
-/* An alert key whose last page somebody has acknowledged or, at feature level 5, opened; or NULL. */
+/* An alert key whose last page somebody has acknowledged or opened; or NULL. */
 const uint8_t *sim_pages_seen_key(void);
 /* Whether a shard has accepted it, or has refused it and passed it on. */
 bool sim_page_is_taken_in(const struct sim_page *page);

@@ -43,8 +43,7 @@ static void naming_step(void *context, uint64_t argument)
     struct sim_order *order = all.orders[all.named];
     if (sim_order_pursue(order)) {
         int error = order->error;
-        bool early = error == WP_E_INVALID && order->message == &all.name.base; /* Below level 4. */
-        if (early || error == WP_E_FEATURE_LEVEL || error == WP_E_NO_SPACE) {
+        if (error == WP_E_NO_SPACE) {
             order->answered = false;
         } else if (error && !(error == WP_E_EXISTS && order->command == WP_COMMAND_TEAM_ADD)) {
             sim_breach("I8", "%s cannot be named: %s", order->name, wp_error_slug(error));
@@ -92,7 +91,7 @@ void sim_profiles_begin(uint32_t users, bool team_phone)
         order_add(DESK, WP_COMMAND_TEAM_ADD, &all.desk.base);
         order_add(DESK, WP_COMMAND_TEAM_PHONE, &all.phone.base);
     }
-    if (team_phone && sim_cluster.last_level >= 4) {
+    if (team_phone) {
         all.name = all.phone;
         all.name.phone = wp_lend_text("?");
         all.name.sets_name = true;

@@ -32,8 +32,7 @@ int __wrap_wp_machine_notified(struct wp_machine *machine, const struct wp_mailb
 {
     const struct sim_message *message = sim_history_find(row->id);
     bool is_passed_on = row->receipt_state == WP_ROW_NOTICE;
-    if (message && message->is_routine && !is_passed_on && machine->level >= 4 &&
-        wp_machine_duty(machine, mailbox->user).off_duty) {
+    if (message && message->is_routine && !is_passed_on && wp_machine_duty(machine, mailbox->user).off_duty) {
         sim_breach("I25", "routine message %u counts as a wake-up of somebody off duty", message->place);
     }
     return __real_wp_machine_notified(machine, mailbox, device, row);

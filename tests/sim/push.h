@@ -6,7 +6,7 @@
 
 struct wp_mailbox;
 
-#define SIM_MUTED_NAME "user-1" /* From feature level 5, the holder's phones mute this sender. */
+#define SIM_MUTED_NAME "user-1" /* The holder's phones mute this sender. */
 
 /* `send` of struct wp_push_port: loses the request, or answers it in any way. */
 void sim_push_send(void *context, struct wp_gateway *gateway, const Wp__Push *push);

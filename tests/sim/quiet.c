@@ -31,7 +31,7 @@ size_t __wrap_wp_session_input(struct wp_session *session, struct wp_session_tur
 void sim_quiet_accepted(const struct wp_machine *machine, const Wp__Header *header)
 {
     struct sim_message *message = sim_history_find(header->message_id.data);
-    if (!message || !message->quiet || machine->level < 3) {
+    if (!message || !message->quiet) {
         return;
     }
     message->unreported = true;

@@ -7,7 +7,7 @@
 
 #include "router/state/machine.h"
 
-/* A shard accepts this message. From feature level 3, a quiet one must not be reported as delivered, and one
+/* A shard accepts this message. A quiet one must not be reported as delivered, and one
  * to its sender's own user must not return to the device that wrote it. */
 void sim_quiet_accepted(const struct wp_machine *machine, const Wp__Header *header);
 

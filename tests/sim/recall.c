@@ -66,7 +66,6 @@ struct episode {
     uint32_t left;
     bool storm;     /* STAT pages for the absent reader, each soon after the last. */
     bool fades;     /* The same, but only the first is sure to be a STAT. */
-    bool continues; /* It began at feature level 4. */
     bool switches;  /* Its last publish is a cancel through the other device, much later. */
     bool unsure;    /* An answer or a connection was lost, so the order of its publishes is unknown. */
     uint64_t next_us;
@@ -100,7 +99,6 @@ struct item {
 
 static struct {
     bool calm;
-    uint32_t upgraded, continuing; /* A bit for each shard at level 3, and at level 4. */
     struct device devices[DEVICES];
     Wp__CommandTeamAdd team;
     Wp__CommandTeamMemberAdd members;
@@ -199,7 +197,7 @@ static bool message_take(struct device *device, const struct wp_connection_event
         item->shown |= 1U << (device - world.devices);
         truth_check(item);
     }
-    if (item && item->episode && item->episode->continues && device >= &world.devices[READER] &&
+    if (item && item->episode && device >= &world.devices[READER] &&
         !item->forwarded && !world.calm && sim_chance(300)) {
         forward_order(item, device);
     }
@@ -439,12 +437,11 @@ static void episode_step(struct episode *episode)
 static void monitor_step(void)
 {
     if (!world.calm && world.episode_count < EPISODES_MAX && sim_chance(30)) {
-        bool storm = sim_chance(250), continues = __builtin_popcount(world.continuing) == SIM_SHARDS;
+        bool storm = sim_chance(250);
         world.episodes[world.episode_count++] = (struct episode){.left = 2 + (uint32_t)sim_random(4),
             .storm = storm,
-            .switches = !storm && sim_chance(500),
-            .continues = continues};
-        world.episodes[world.episode_count - 1].fades = storm && continues && sim_chance(500);
+            .switches = !storm && sim_chance(500)};
+        world.episodes[world.episode_count - 1].fades = storm && sim_chance(500);
     }
     for (struct episode *episode = world.episodes; episode < world.episodes + world.episode_count;
         episode++) {
@@ -455,7 +452,7 @@ static void monitor_step(void)
 }
 
 /* Whether the later page had a successor before the earlier one's home heard of either, and could end without
- * a STAT to take over: it was answered, or was replaced at once, as below feature level 4. */
+ * a STAT to take over: it was answered, or was replaced at once. */
 static bool has_come_and_gone(const struct item *later, const struct item *earlier)
 {
     for (const struct item *next = later + 1; next < world.items + earlier->superseded_after; next++) {
@@ -487,7 +484,7 @@ static bool may_outlast(const struct item *page)
     if (is_overtaken) {
         sim_tally(&overtaken_stat_stays_open, page->id);
     }
-    return has_stat && world.continuing;
+    return has_stat;
 }
 
 /* Every device that showed a page since the key's last cancel shows the last one. A STAT that nobody has seen
@@ -610,7 +607,7 @@ const char *sim_recall_unfinished(void)
     }
     const char *lacks = alerts_unfinished();
     for (uint32_t i = 0; i < world.episode_count && !lacks; i++) {
-        if (world.episodes[i].continues && !world.episodes[i].unsure) {
+        if (!world.episodes[i].unsure) {
             lacks = readers_unfinished(&world.episodes[i]);
         }
     }
@@ -644,7 +641,7 @@ static void device_step(struct device *device)
 static void step(void *context, uint64_t argument)
 {
     sim_after(STEP_US, NULL, step, context, argument);
-    bool ready = orders_done(world.orders) && __builtin_popcount(world.upgraded) == SIM_SHARDS,
+    bool ready = orders_done(world.orders),
          subscribed = true;
     for (uint32_t i = 0; i < DEVICES; i++) {
         ready = orders_done(world.devices[i].orders) && ready;
@@ -723,8 +720,6 @@ void sim_recall_mark(Wp__Header *header)
 
 void sim_recall_look(const struct wp_machine *machine)
 {
-    world.upgraded |= (uint32_t)(machine->level >= 3) << machine->shard;
-    world.continuing |= (uint32_t)(machine->level >= 4) << machine->shard;
     for (struct item *item = world.items; item < world.items + world.item_count; item++) {
         const struct wp_trace *trace = item->episode ? wp_trace_newest(machine, item->id) : NULL;
         if (trace && !item->superseded_after && wp_page_has(&trace->page, WP_STEP_SUPERSEDED)) {

@@ -1,4 +1,4 @@
-/* History and shift devices for the person of holder.h (feature level 5). Most links bring a mailbox key, and
+/* History and shift devices for the person of holder.h. Most links bring a mailbox key, and
  * half of those make a device for a shift of a few seconds. The phones acknowledge what they are owed, sign
  * out or run out. They still never connect, so their commands go straight to the shard. Checks I80
  * (README.md).

@@ -141,6 +141,9 @@ int __wrap_wp_shard_apply(void *context, uint64_t index, uint64_t term, struct w
         sim_breach("I5", "the time of shard %u is %llu ms ahead", shard->number,
             (unsigned long long)(shard->machine->time_ms - sim_wall_ms()));
     }
+    if (shard->machine->level < WP_FEATURE_LEVEL_FLOOR && shard->machine->mailbox_count > 0) {
+        sim_breach("I7", "shard %u is served at level %u", shard->number, shard->machine->level);
+    }
     if (shard->machine->level > sim_cluster.level) {
         sim_breach(
             "I7", "shard %u reaches level %u before the upgrade", shard->number, shard->machine->level);

@@ -48,7 +48,6 @@ static struct {
     uint32_t setup_count, setup_done;
     struct page pages[PAGES_MAX];
     uint32_t page_count;
-    uint32_t upgraded_shards; /* Bit n - 1: shard n has reached feature level 5. */
     uint64_t attachments;
     struct wp_buffer commands; /* ProtobufCMessage *, kept for late attempts. */
 } rings;
@@ -150,7 +149,7 @@ static void setup_plan(void)
 /* A router refuses a command until it has heard of the upgrade, and while its disk is full. */
 static bool order_done(struct sim_order *order)
 {
-    if (sim_order_pursue(order) && (order->error == WP_E_FEATURE_LEVEL || order->error == WP_E_NO_SPACE)) {
+    if (sim_order_pursue(order) && order->error == WP_E_NO_SPACE) {
         order->answered = false;
     }
     return order->answered;
@@ -163,7 +162,7 @@ static void stat_send(void)
     char device[32];
     *page = (struct page){.to = (uint32_t)sim_random(SURGEONS), .sent_us = sim_now_us()};
     page->sender = SIM_RINGS_SENDER;
-    if (rings.upgraded_shards == (1U << SIM_SHARDS) - 1 && rings.page_count % 2) {
+    if (rings.page_count % 2) {
         page->sender = SIM_RINGS_SECOND_SENDER;
     }
     if (sim_chance(600)) {
@@ -262,14 +261,11 @@ uint32_t sim_rings_sender_bit(const char *user)
 
 bool sim_rings_ready(void)
 {
-    return rings.setup_done == rings.setup_count || sim_cluster.level < 4;
+    return rings.setup_done == rings.setup_count;
 }
 
 void sim_rings_look(const struct wp_machine *machine, bool is_leader)
 {
-    if (machine->level >= 5) {
-        rings.upgraded_shards |= 1U << (machine->shard - 1);
-    }
     for (struct page *page = rings.pages; page < rings.pages + rings.page_count; page++) {
         const struct wp_trace *trace = wp_trace_newest(machine, page->id);
         if (!trace) {

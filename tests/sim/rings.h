@@ -7,7 +7,7 @@
 #include "router/state/machine.h"
 
 #define SIM_RINGS_SENDER "theatre"
-#define SIM_RINGS_SECOND_SENDER "recovery" /* From feature level 5. */
+#define SIM_RINGS_SECOND_SENDER "recovery"
 #define SIM_RINGS_RINGER "ringer"
 #define SIM_RINGS_SECRET "secret"
 #define SIM_RINGS_PLACES 6U /* Addresses. The one at place n has the number 410n, and pager:410n. */

@@ -1,6 +1,5 @@
 /* A notice is read from its envelope, as a device would read it. The ward's phones fetch one lane at a time,
- * from a view that may be stale, so they show notices late, in any order of lanes, and after their removal.
- * A role is not judged for a person who heard of it below feature level 4. */
+ * from a view that may be stale, so they show notices late, in any order of lanes, and after their removal. */
 #include "tests/sim/role_notices.h"
 
 #include <stdlib.h>
@@ -21,10 +20,6 @@
 
 SIM_CHECK(i44_order, "I44-order", "a phone shows a further notice about a role, which must be the newer one");
 SIM_CHECK(i44_true, "I44-true", "the last notice that a phone has shown about a role is true");
-SIM_HAZARD(role_notice_late, "role-notice-late",
-    "a notice about a role is shown after a newer one, for a person who heard of that role below level 4");
-SIM_HAZARD(role_notice_untrue, "role-notice-untrue",
-    "the last notice about a role is untrue, for a person who heard of that role below level 4");
 
 struct notice {
     int place;
@@ -41,7 +36,6 @@ static struct {
         uint64_t index, until_ms;
         int holder;
     } truth[ROLES];
-    bool is_exempt[SIM_WARD_USERS][ROLES];
     const struct notice *last[SIM_WARD_USERS][PHONES][ROLES];
     uint32_t count;
     struct notice queued[NOTICES_MAX];
@@ -73,7 +67,7 @@ static const char *property_find(const Wp__Header *header, const char *name)
     return "";
 }
 
-static void notice_add(const struct wp_machine *machine, struct notice notice, struct wp_slice packed)
+static void notice_add(struct notice notice, struct wp_slice packed)
 {
     Wp__Envelope *envelope = wp__envelope__unpack(NULL, packed.size, packed.data);
     WP_ASSERT(envelope && envelope->header);
@@ -83,7 +77,6 @@ static void notice_add(const struct wp_machine *machine, struct notice notice, s
         notice.role = strcmp(property_find(envelope->header, "wp-notice-role"), roles[0]) != 0;
         notice.until_ms = strtoull(property_find(envelope->header, "wp-notice-until"), NULL, 10);
         notices.queued[notices.count++] = notice;
-        notices.is_exempt[notice.place][notice.role] |= machine->level < 4;
     }
     wp__envelope__free_unpacked(envelope, NULL);
 }
@@ -101,7 +94,7 @@ int __wrap_wp_mailbox_queue(struct wp_machine *machine, struct wp_mailbox *mailb
     }
     int place = sim_ward_place(wp_text_slice(mailbox->user));
     if (place >= 0 && !notice_find(place, lane, row->sequence)) {
-        notice_add(machine, (struct notice){place, .lane = lane, .sequence = row->sequence}, envelope);
+        notice_add((struct notice){place, .lane = lane, .sequence = row->sequence}, envelope);
     }
     return error;
 }
@@ -115,12 +108,10 @@ void sim_role_notices_show(
             continue;
         }
         const struct notice **last = &notices.last[place][phone % PHONES][notice->role];
-        if (*last && !notices.is_exempt[place][notice->role]) {
+        if (*last) {
             sim_count(&i44_order);
         }
-        if (*last && *last > notice && notices.is_exempt[place][notice->role]) {
-            sim_count(&role_notice_late);
-        } else if (*last && *last > notice) {
+        if (*last && *last > notice) {
             sim_breach("I44", "%s is shown a notice about %s after a newer one", sim_ward_user(place),
                 roles[notice->role]);
         }
@@ -155,16 +146,10 @@ static bool is_true(const struct notice *notice)
     return notice->until_ms <= sim_wall_ms();
 }
 
-static bool is_true_or_exempt(const struct notice *notice)
+static bool truth_check(const struct notice *notice)
 {
-    if (!notices.is_exempt[notice->place][notice->role]) {
-        sim_tally(&i44_true, NULL);
-        return is_true(notice);
-    }
-    if (!is_true(notice)) {
-        sim_tally(&role_notice_untrue, NULL);
-    }
-    return true;
+    sim_tally(&i44_true, NULL);
+    return is_true(notice);
 }
 
 const char *sim_role_notices_untrue(void)
@@ -173,7 +158,7 @@ const char *sim_role_notices_untrue(void)
         for (uint64_t phones = sim_ward_phones(place); phones; phones &= phones - 1) {
             for (uint32_t role = 0; role < ROLES; role++) {
                 const struct notice *last = notices.last[place][__builtin_ctzll(phones)][role];
-                if (last && !is_true_or_exempt(last)) {
+                if (last && !truth_check(last)) {
                     return sim_text(
                         "the last notice to %s about %s is untrue", sim_ward_user(place), roles[role]);
                 }

@@ -59,8 +59,6 @@ SIM_HAZARD(holder_passed_over, "holder-passed-over",
     "a STAT with a time to live, or where mailboxes are small, passes over a holder who has a phone");
 SIM_HAZARD(holder_lacks_open_stat, "holder-lacks-open-stat",
     "an open STAT has not passed to its role's present holder, where mailboxes are small");
-SIM_HAZARD(new_role_gets_page, "new-role-gets-page",
-    "below level 6, a role that is no younger than a page gets the text that was for a removed role of its name");
 
 struct sent {
     uint8_t id[WP_UUID_SIZE];
@@ -71,14 +69,13 @@ struct sent {
         bool is_optional;
     } steps[WP_ROLE_STEPS_MAX + REROUTES_MAX];
     uint64_t accepted_us, accepted_ms, round_ms, created_ms;
-    uint32_t level, generation; /* Of its home and its role, when it was accepted. */
-    uint32_t heirs; /* Below level 6, holders of a later role of that name whom its home has turned to. */
+    uint32_t generation; /* Of its role, when it was accepted. */
     uint32_t rounds;
     uint64_t since_ms, delays_ms; /* When a page that it replaces began (0: none), and the delays so far. */
     uint32_t reached, targets;    /* Users and TARGETS whose turn has come. */
     uint32_t given, declined, former_holders;
     bool stat, expires, vacant, routed;
-    bool began_vacant, has_reached_heir;
+    bool began_vacant;
     bool awaits_delivery; /* Below STAT, it goes on until a device has it, and I45 checks who is shown it. */
     bool is_urgent;
 };
@@ -323,7 +320,7 @@ static void steps_expect(const struct wp_machine *machine, struct sent *sent, co
         const Wp__RoleEntry *step = role->steps[i];
         step_add(sent, step->address, step->delay_s ? step->delay_s : deadline_s, false);
     }
-    bool has_fallback = machine->level >= 4 && !header->skips_fallback;
+    bool has_fallback = !header->skips_fallback;
     if (header->n_reroutes > 0) {
         step_add(sent, header->reroutes[0]->address, deadline_s, true);
     }
@@ -359,9 +356,8 @@ int __wrap_wp_stat_hold(
         sent->accepted_ms = sent->round_ms = sim_elapsed_ms(machine, machine->time_ms);
         sent->created_ms = role->created_ms;
         sent->generation = role->generation;
-        sent->level = machine->level;
-        sent->is_urgent = machine->level >= 4 && header->lane == WP__LANE__URGENT;
-        sent->awaits_delivery = machine->level >= 4 && !sent->stat && header->sealing == WP__SEALING__GATEWAY;
+        sent->is_urgent = header->lane == WP__LANE__URGENT;
+        sent->awaits_delivery = !sent->stat && header->sealing == WP__SEALING__GATEWAY;
         steps_expect(machine, sent, header);
     }
     if (rota.present && parts.size > 0) {
@@ -439,7 +435,7 @@ static void pass_over_check(const struct sent *sent, const char *holder)
 {
     sim_count(&i40_holder);
     int place = sim_ward_place(wp_text_slice(holder));
-    if (!is_able(sent, place) || (sent->level >= 6 && sim_screens_is_unreadable(sent->id, place))) {
+    if (!is_able(sent, place) || (sim_screens_is_unreadable(sent->id, place))) {
         return;
     }
     if (sent->expires || sim_cluster.mailbox_messages_max < SIM_MAILBOX_ROOMY) {
@@ -455,9 +451,6 @@ static void home_step_check(const struct wp_machine *machine, struct sent *sent,
     const Wp__RoleEntry *holder = NULL;
     if (role && is_same_role(sent, role->role->created_ms, role->role->generation)) {
         holder = wp_rota_span(role, machine->time_ms)->holder;
-    } else if (role && step->kind == WP_STEP_HOLDER && sent->level < 6 &&
-               role->role->created_ms <= wp_trace_newest(machine, sent->id)->page.head.time_ms) {
-        sent->heirs |= sim_ward_bit(step->name);
     }
     if (step->kind == WP_STEP_COVER) {
         step_check(machine, sent, step->name);
@@ -541,7 +534,6 @@ int __wrap_wp_trace_store(struct wp_machine *machine, struct wp_trace *trace, co
     }
     if (step->kind == WP_STEP_ACCEPTED || step->kind == WP_STEP_ADDED || step->kind == WP_STEP_FORWARDED) {
         struct wp_page_head head = trace->page.head;
-        sim_ward_key_fill(&head);
         turn_note(&head, step->name);
     }
     if (rota.present && step->kind == WP_STEP_COVER && trace->page.addressing->has_members) {
@@ -612,9 +604,7 @@ static void part_check(
     }
     sim_entry_count(&i41_device, head->id);
     bool is_early = sent && !(reached >> place & 1) && !is_earlier_reader(head, place);
-    if (is_early && sent->heirs >> place & 1) {
-        sim_count_once(&new_role_gets_page, &sent->has_reached_heir);
-    } else if (is_early) {
+    if (is_early) {
         sim_breach("I41", "page %s releases a key part of %.*s before their step", sim_id_text(head->id),
             (int)part->user.size, (const char *)part->user.data);
     } else if (!device || device->enrolled->key_id != part->key_id) {

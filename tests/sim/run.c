@@ -155,11 +155,9 @@ static void phases(const struct sim_options *options, uint32_t users)
     if (sim_cluster.disaster && !sim_disaster_run()) {
         return;
     }
-    if (sim_cluster_supports(WP_COMMAND_PROFILES)) {
-        sim_profiles_begin(users, options->seed % 8 == 4 && sim_cluster_supports(WP_COMMAND_TEAM_PHONE));
-    }
+    sim_profiles_begin(users, options->seed % 8 == 4);
     sim_fairness_congest(true);
-    sim_leaver_begin(options->seed % 6 == 2 && sim_cluster_supports(WP_COMMAND_DIRECTORY));
+    sim_leaver_begin(options->seed % 6 == 2);
     sim_recall_begin(options->kinds & SIM_FAULT_RECALL & ~sim_run_left_out(options));
     sim_faults_begin(options->kinds, options->without);
     sim_clocks_begin();
@@ -210,45 +208,25 @@ static void phases(const struct sim_options *options, uint32_t users)
     sim_throttle_check();
 }
 
-/* Six clusters in eight begin at the level of a release. */
-static uint32_t first_level_choose(void)
+/* Half of the clusters begin at the floor, and are upgraded under faults. One in eight begins below it. */
+static void levels_choose(uint32_t only)
 {
-    static const uint32_t released[] = {1, 3, 2};
-    uint64_t per_mille = sim_random(1000);
-    if (per_mille < 500) {
-        return released[per_mille * (sizeof released / sizeof released[0]) / 500];
+    uint64_t eighth = sim_random(8);
+    sim_cluster.last_level = only ? only : WP_FEATURE_LEVEL_MAX;
+    sim_cluster.first_level = sim_cluster.level = !only && eighth < 4 ? WP_FEATURE_LEVEL_FLOOR : sim_cluster.last_level;
+    if (!only && eighth == 4) {
+        sim_cluster.first_level = WP_FEATURE_LEVEL_MIN + (uint32_t)sim_random(WP_FEATURE_LEVEL_FLOOR - WP_FEATURE_LEVEL_MIN);
     }
-    if (per_mille < 625) {
-        return 4;
-    }
-    if (per_mille < 750) {
-        return 5;
-    }
-    return WP_FEATURE_LEVEL_MAX;
 }
 
 uint32_t sim_run_left_out(const struct sim_options *options)
 {
-    const struct {
-        uint32_t kind, level;
-        bool fits_disaster;
-    } needs[] = {
-        {SIM_FAULT_RECALL, wp_command_find(WP_COMMAND_RECALL)->level, true},
-        {SIM_FAULT_ROLES, WP_FEATURE_LEVEL_MIN, false}, /* At a lower level, their commands are refused. */
-        {SIM_FAULT_GROUPS, wp_command_find(WP_COMMAND_GROUP)->level, false},
-        {SIM_FAULT_REPEATS, wp_command_find(WP_COMMAND_ALIASES)->level, false},
-        {SIM_FAULT_RINGS, wp_command_find(WP_COMMAND_RING_CLAIM)->level, false},
-        {SIM_FAULT_TIME, 4, false},
-        {SIM_FAULT_HISTORY, 5, false},
-    };
-    uint32_t left_out = 0;
-    for (size_t i = 0; i < sizeof needs / sizeof needs[0]; i++) {
-        if (options->kinds & SIM_FAULT_PHONES || (options->level && options->level < needs[i].level) ||
-            (options->kinds & SIM_FAULT_DISASTER && !needs[i].fits_disaster)) {
-            left_out |= needs[i].kind;
-        }
+    const uint32_t without_disaster =
+        SIM_FAULT_ROLES | SIM_FAULT_GROUPS | SIM_FAULT_REPEATS | SIM_FAULT_RINGS | SIM_FAULT_TIME | SIM_FAULT_HISTORY;
+    if (options->kinds & SIM_FAULT_PHONES) {
+        return options->kinds & (without_disaster | SIM_FAULT_RECALL);
     }
-    return options->kinds & left_out;
+    return options->kinds & SIM_FAULT_DISASTER ? options->kinds & without_disaster : 0;
 }
 
 void sim_run(const struct sim_options *options, struct sim_result *result)
@@ -275,15 +253,8 @@ void sim_run(const struct sim_options *options, struct sim_result *result)
         sim_cluster.mailbox_messages_max = SIM_MAILBOX_ROOMY;
     }
     uint32_t users = 4 + (uint32_t)sim_random(5);
-    sim_cluster.level = first_level_choose();
-    sim_cluster.last_level = WP_FEATURE_LEVEL_MAX;
+    levels_choose(options->level);
     sim_replay_begin(kinds & SIM_FAULT_HISTORY);
-    if (clocks || sim_replay_present()) {
-        sim_cluster.level = WP_FEATURE_LEVEL_MAX;
-    }
-    if (options->level) {
-        sim_cluster.level = sim_cluster.last_level = options->level;
-    }
     sim_people_create(users);
     sim_stat_begin();
     sim_pages_begin();
@@ -300,7 +271,7 @@ void sim_run(const struct sim_options *options, struct sim_result *result)
         }
     } else if (sim_replay_present()) {
         sim_holder_create();
-    } else if (options->seed % 3 == 0 && !disaster && !groups && sim_cluster_supports(WP_COMMAND_USER_DEACTIVATE)) {
+    } else if (options->seed % 3 == 0 && !disaster && !groups) {
         sim_holder_create();
     } else if (options->seed % 3 == 1 && !disaster && !groups) {
         sim_ward_create(false);

@@ -25,7 +25,7 @@ struct sim_result {
     char story[SIM_STORY_SIZE]; /* of the page that the breach names */
 };
 
-/* The faults that are asked for, and that cannot run at that feature level, with a disaster or with real phones. */
+/* The faults that are asked for, and that cannot run with a disaster or with real phones. */
 uint32_t sim_run_left_out(const struct sim_options *options);
 void sim_run(const struct sim_options *options, struct sim_result *ret_result);
 

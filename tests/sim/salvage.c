@@ -74,7 +74,7 @@ void sim_salvage_accepted(const struct wp_machine *machine, const uint8_t *id, s
     }
     struct route *route = &salvage.routes[message->place];
     struct position *position = &route->team;
-    route->untimed = route->untimed || (machine->level >= 2 && machine->limits.stat_deadline_s == 0);
+    route->untimed = route->untimed || (machine->limits.stat_deadline_s == 0);
     if (person.size > 0) {
         const char *name = sim_text("%.*s", (int)person.size, (const char *)person.data);
         position = &route->copies[strtoul(name + strlen("user-"), NULL, 10)];

@@ -29,8 +29,6 @@
 
 SIM_CHECK(late_text_owed, "I45-late-text",
     "a notice comes before the text has reached the home, so the text must follow");
-SIM_HAZARD(late_text_withheld, "late-text-withheld",
-    "below level 6, a cover keeps a mere notice because the text reached the home after the round began");
 SIM_CHECK(
     i45_text, "I45-text", "a phone that had a held key part stores a notice, which must bring the text");
 SIM_HAZARD(late_reader_without_text, "late-reader-without-text",
@@ -220,7 +218,6 @@ void sim_screens_seal(const uint8_t *id, const uint64_t held[SIM_WARD_USERS], ui
 {
     struct sim_sight *sight = sight_get(id);
     if (!sight->is_sealed) {
-        sight->level = sim_stat_level();
     }
     for (int place = 0; place < SIM_WARD_USERS; place++) {
         sight->held[place] = sight->is_sealed ? sight->held[place] & held[place] : held[place];
@@ -282,7 +279,7 @@ static void item_narrate(int place, const struct item *item, const char *verb)
 
 static bool is_overlooked(int place)
 {
-    return place < SIM_WARD_NURSES && sim_stat_level() >= 5 && sim_chance(OVERLOOKED_PER_MILLE);
+    return place < SIM_WARD_NURSES && sim_chance(OVERLOOKED_PER_MILLE);
 }
 
 static void textless_count(const struct content *content, int place)
@@ -320,9 +317,6 @@ void sim_screens_store(int place, uint32_t phone, uint64_t key_id, Wp__Lane lane
     if (!item.has_text && item.content->is_call && !item.content->is_for_reader) {
         sight->bare_deputies |= 1U << place;
     }
-    if (item.content->key_count > 0 && !item.has_text && sim_stat_level() < 4) {
-        sight->heirs |= 1U << place;
-    }
     bool may_lack_text =
         item.content->is_late || (item.content->replaces_copy && sight->fanned_out >> place & 1);
     bool has_part = sight->held[place] >> key_id % 64 & 1;
@@ -336,11 +330,7 @@ void sim_screens_store(int place, uint32_t phone, uint64_t key_id, Wp__Lane lane
     bool lacks_text = has_part && !may_lack_text && !has_stored_text(owner, &item);
     if (lacks_text && item.content->is_early) {
         sight->early |= 1U << place;
-        if (sight->level < 6) {
-            sim_count(&late_text_withheld);
-        } else {
-            sim_count(&late_text_owed);
-        }
+        sim_count(&late_text_owed);
     } else if (lacks_text) {
         sim_breach("I45", "%s gets only a notice of page %s, on a phone that had a key part",
             sim_ward_user(place), sim_id_text(sight->id));

@@ -14,7 +14,6 @@ struct sim_sight {
     uint32_t addressees;    /* Likewise, and not as a notice that passes it on or corrects another. */
     uint32_t deputies;      /* A phone of theirs has stored a notice that passes it on to them. */
     uint32_t bare_deputies; /* Likewise, and without the text. */
-    uint32_t heirs;         /* Below level 4, a phone got a text that only their other one can read. */
     uint32_t viewers;       /* They were shown its text or a notice of it. */
     uint32_t readers;       /* They were shown its text. */
     uint32_t keyed;         /* A phone of theirs for which it had a held part has stored something. */
@@ -29,7 +28,6 @@ struct sim_sight {
     uint32_t fanned_out;            /* As members, they get a copy without the held parts. */
     uint32_t text_shards;           /* A bit for each shard that has accepted it with held parts. */
     bool lost_text;                 /* A late reader found the text of this ended replacement erased. */
-    uint32_t level;                 /* The lowest feature level of any shard when it was first sealed. */
     bool has_early_round;           /* A round began before its home had heard from a shard with the text. */
     uint32_t early;                 /* Despite their key part, they got a mere notice of such a round. */
     bool is_returned;               /* Its home has ended it for want of a successor. */
@@ -54,9 +52,9 @@ void sim_screens_round(const uint8_t *id, uint32_t shards);
 void sim_screens_return(const uint8_t *id);
 /* The phone stores the message at this position of its mailbox. A notice must bring the text if every batch
  * had a held part for the phone, unless it takes the place of a copy that was fanned out, or the text has yet
- * to reach the home (I45). From level 6, that text must follow (unreached.c). */
+ * to reach the home (I45). That text must follow (unreached.c). */
 void sim_screens_store(int place, uint32_t phone, uint64_t key_id, Wp__Lane lane, uint64_t sequence);
-/* The person looks at one message that is new on these phones. From feature level 5, nurses overlook some
+/* The person looks at one message that is new on these phones. Nurses overlook some
  * messages for good. */
 struct sim_screen sim_screens_show(int place, uint64_t phones);
 /* The person goes back to a recent message that these phones have shown. */

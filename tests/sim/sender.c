@@ -129,7 +129,7 @@ static void team_create(void)
 static bool order_done(struct sim_order *order)
 {
     if (sim_order_pursue(order) && order->error && order->error != WP_E_EXISTS) {
-        WP_ASSERT(order->error == WP_E_FEATURE_LEVEL || order->error == WP_E_NO_SPACE);
+        WP_ASSERT(order->error == WP_E_NO_SPACE);
         order->answered = false;
     }
     return order->answered;
@@ -177,7 +177,7 @@ static void on_published(const struct wp_connection_event *event)
     sim_trace("page %td is answered %s", page - sender.pages, wp_error_slug(event->error));
     page->open--;
     if (event->error) {
-        if (event->error != WP_E_FEATURE_LEVEL && event->error != WP_E_ID_IN_FUTURE &&
+        if (event->error != WP_E_ID_IN_FUTURE &&
             wp_error_class(event->error) != WP_CLASS_RETRY) {
             sim_breach("I60", "page %td is refused: %s", page - sender.pages, wp_error_slug(event->error));
         }
@@ -323,7 +323,6 @@ static void page_step(struct page *page)
 static void step(void *context, uint64_t argument)
 {
     sim_after(STEP_US, NULL, step, context, argument);
-    /* The devices come before the aliases, so that some attach below feature level 3. */
     for (uint32_t i = 0; i < DEVICES && sender.setup_done >= 2 * DEVICES; i++) {
         device_step(&sender.devices[i]);
     }

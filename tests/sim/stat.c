@@ -1,8 +1,6 @@
 /* The checks know what entered the state machine, what people were shown (screens.h) and did, and what
  * senders and operators are told. Every replica applies each command, so a notice is identified by its place
- * in the log.
- *
- * A page is judged by the rules of the lowest feature level that any shard had when it began. */
+ * in the log. */
 #include "tests/sim/stat.h"
 
 #include <stdio.h>
@@ -49,14 +47,6 @@ SIM_CHECK(i18_last_resort, "I18-last-resort",
 SIM_CHECK(i19_on_phone, "I19-on-phone", "an open STAT is on the newest usable phone of its recipient");
 SIM_HAZARD(overdue_early_after_clock_step, "overdue-early-after-clock-step",
     "a STAT is overdue early, because the cluster cannot tell how much time has passed");
-SIM_HAZARD(stat_ended_by_notice, "stat-ended-by-notice",
-    "below level 4, a person who has only a notice ends a STAT");
-SIM_HAZARD(stat_ended_unread, "stat-ended-unread",
-    "below level 4, a person who was never shown a STAT's text ends it");
-SIM_HAZARD(stat_ended_by_old_phone, "stat-ended-by-old-phone",
-    "a delivery to a phone of release 0.1.0 ends a STAT that is for people");
-SIM_HAZARD(stat_ended_by_replacement, "stat-ended-by-replacement",
-    "below level 4, a replacement ends an unanswered STAT, and nothing continues it");
 SIM_HAZARD(stat_without_last_resort, "stat-without-last-resort",
     "an unanswered STAT is shown to no last resort or fallback, because none can be reached");
 SIM_HAZARD(last_resort_without_text, "last-resort-without-text",
@@ -81,12 +71,11 @@ struct page {
     Wp__CommandAcknowledge command;
     struct sim_order *order;
 
-    uint32_t level, listed_shard;
+    uint32_t listed_shard;
     uint32_t takers;  /* A bit for each place that acknowledged it after reading its text. */
     uint32_t passers; /* Likewise, of those who declined it or acknowledged only a notice. */
     uint8_t id[WP_UUID_SIZE], alert[WP_ALERT_SIZE];
     char sender[WP_ADDRESS_SIZE], address[WP_ADDRESS_SIZE], person[WP_ADDRESS_SIZE];
-    bool level_3;       /* Some shard took it at feature level 3 or above. */
     bool is_stat;       /* Below STAT, only a page that may replace another is watched. */
     bool is_superseded; /* A later page with its key was accepted before it had an answer. */
     bool is_answered;   /* Its sender was told of another end than a replacement. */
@@ -110,7 +99,7 @@ static struct early_close {
 /* Each shard after its newest entry. */
 static struct {
     uint64_t epoch, index;
-    uint32_t level, deadline_s;
+    uint32_t deadline_s;
     uint32_t alarms, listed;          /* What the alarm counts, and how many the list of overdue pages has. */
     uint64_t unusable[MAILBOXES_MAX]; /* The last entry after which the mailbox had no usable device. */
 } shards[SIM_SHARDS + 1];
@@ -167,7 +156,6 @@ void sim_stat_look(const struct wp_machine *machine)
         return;
     }
     shards[machine->shard].index = machine->applied_index;
-    shards[machine->shard].level = machine->level;
     shards[machine->shard].deadline_s = machine->limits.stat_deadline_s;
     alarms_look(machine);
     WP_ASSERT(machine->mailbox_count <= MAILBOXES_MAX);
@@ -182,15 +170,6 @@ void sim_stat_look(const struct wp_machine *machine)
             shards[machine->shard].unusable[i] = machine->applied_index;
         }
     }
-}
-
-uint32_t sim_stat_level(void)
-{
-    uint32_t level = WP_FEATURE_LEVEL_MAX;
-    for (uint32_t shard = 1; shard <= SIM_SHARDS; shard++) {
-        level = MIN(level, shards[shard].level);
-    }
-    return level;
 }
 
 void sim_stat_begin(void)
@@ -221,7 +200,7 @@ static bool is_shown_outside(const struct page *page, const char *person)
 static void answer_pursue(void *context, uint64_t argument)
 {
     struct page *page = context;
-    if (!page->order && (page->level < 4 || is_shown_outside(page, page->person))) {
+    if (!page->order && (is_shown_outside(page, page->person))) {
         page->order = sim_order_create();
         page->order->name = page->person;
         page->order->command = WP_COMMAND_ACKNOWLEDGE;
@@ -275,8 +254,7 @@ static void superseded_mark(struct page *page)
 static struct page *page_add(const struct wp_machine *machine, const Wp__Header *header, uint64_t accepted_ms)
 {
     struct page *page = &pages[page_count++];
-    *page = (struct page){.level = MIN(sim_stat_level(), machine->level),
-        .is_stat = header->lane == WP__LANE__STAT,
+    *page = (struct page){.is_stat = header->lane == WP__LANE__STAT,
         .has_deadline = has_deadline(machine, header),
         .skips_fallback = header->skips_fallback,
         .of_ward = strcmp(header->sender, SIM_WARD_SENDER) == 0,
@@ -318,7 +296,7 @@ static struct page *page_watch(
     at_risk =
         at_risk || (message && message->raises && !message->team); /* It may share that one's deadline. */
     bool watched = !at_risk && sim_effective() && (header->lane == WP__LANE__STAT || header->alert.len > 0) &&
-                   machine->level >= 2 && strcmp(header->sender, header->recipient) != 0 &&
+                   strcmp(header->sender, header->recipient) != 0 &&
                    !sim_recall_sends(header->sender) && !sim_rings_sender_bit(header->sender);
     struct page *page = watched ? page_find(header->message_id.data) : NULL;
     if (watched && !page && page_count < PAGES_MAX) {
@@ -326,7 +304,6 @@ static struct page *page_watch(
     }
     if (page) {
         const struct wp_mailbox *mailbox = wp_machine_user(machine, person);
-        page->level_3 = page->level_3 || machine->level >= 3;
         page->has_copy = page->has_copy || person.size;
         page->for_nurse = page->for_nurse || (page->of_ward && mailbox && mailbox->kind == WP_USER_PERSON);
     }
@@ -400,9 +377,6 @@ static bool has_waited(const struct wp_machine *machine, const struct page *page
 /* Whether the STAT may have had nobody who could answer it. `machine` is its home. */
 static bool may_be_vacant(const struct wp_machine *machine, const struct page *page)
 {
-    if (!page->level_3) {
-        return false;
-    }
     if (page->to.kind == WP_ADDRESS_ROLE) {
         return true; /* I40 checks it, and knows the holder. */
     }
@@ -411,7 +385,7 @@ static bool may_be_vacant(const struct wp_machine *machine, const struct page *p
     }
     const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(page->to.name));
     int place = sim_ward_place(wp_text_slice(page->to.name));
-    if (machine->level >= 6 && sim_screens_is_unreadable(page->id, place)) {
+    if (sim_screens_is_unreadable(page->id, place)) {
         return true;
     }
     bool expired = page->ttl_ms && has_waited(machine, page, page->ttl_ms);
@@ -423,9 +397,6 @@ static bool may_be_vacant(const struct wp_machine *machine, const struct page *p
 /* Whether it may continue an earlier page that nobody had answered, and whose time is up. */
 static bool may_inherit(const struct wp_machine *machine, const struct page *page)
 {
-    if (page->alert_order && page->level < 4) {
-        return true;
-    }
     for (const struct page *earlier = pages; earlier < pages + page_count; earlier++) {
         if (has_same_key(page, earlier) && earlier->alert_order < page->alert_order &&
             earlier->is_superseded &&
@@ -465,14 +436,6 @@ static void overdue_check(const struct wp_machine *machine, struct page *page, u
     page->overdue_at = at;
 }
 
-/* The released rule of level 3 takes a notice on a holder's new phone for the text, if the role has changed
- * hands or the page has ended. */
-static bool notice_counts(const struct page *page, int place)
-{
-    return page->level < 4 && (page->passers & sim_screens_sight(page->id)->heirs) >> place & 1 &&
-           (sim_rota_former_holder(page->id, place) || page->ended_at);
-}
-
 static void ending_count(const struct page *page, bool by_delivery)
 {
     if (by_delivery) {
@@ -491,16 +454,10 @@ static void answer_check(const struct page *page, const char *person, bool by_de
     ending_count(page, by_delivery);
     if (place < 0 || !sight->phones[place]) {
         sim_breach("I18", "STAT %s counts as answered by somebody who never got it", id);
-    } else if (!(sight->holders >> place & 1) && !by_delivery && notice_counts(page, place)) {
-        sim_entry_count(&stat_ended_by_notice, page->id);
     } else if (!(sight->holders >> place & 1)) {
         sim_breach("I18", "STAT %s is ended by somebody who got only a notice", id);
-    } else if (by_delivery && page->for_nurse && place == SIM_WARD_LEGACY) {
-        sim_entry_count(&stat_ended_by_old_phone, page->id);
     } else if (by_delivery && page->for_nurse) {
         sim_breach("I18", "delivery to %s settles STAT %s, which is for people", person, id);
-    } else if (!by_delivery && !(page->takers >> place & 1) && page->level < 4) {
-        sim_entry_count(&stat_ended_unread, page->id);
     } else if (!by_delivery && !(page->takers >> place & 1)) {
         sim_breach("I18", "STAT %s is ended by %s, who has not read and acknowledged it", id, person);
     }
@@ -528,9 +485,9 @@ static bool end_check(const struct page *page, struct wp_slice name, Wp__Receipt
     case WP__RECEIPT_STATE__ACKNOWLEDGED:
     case WP__RECEIPT_STATE__ACKNOWLEDGED_COVER:
     case WP__RECEIPT_STATE__ACKNOWLEDGED_DELIVERY:
-        if (page->of_ward && page->level >= 3) {
+        if (page->of_ward) {
             answer_check(page, person, state == WP__RECEIPT_STATE__ACKNOWLEDGED_DELIVERY);
-        } else if (page->level >= 4) {
+        } else {
             outside_answer_check(page, person, state == WP__RECEIPT_STATE__ACKNOWLEDGED_DELIVERY);
         }
         break;
@@ -622,20 +579,16 @@ const char *sim_stat_unfinished(void)
     return NULL;
 }
 
-/* Whether the last resort has been shown it, or in its absence the fallback, if either can be reached. From
- * level 5, a notice without the text counts only for somebody who had no key part. */
+/* Whether the last resort has been shown it, or in its absence the fallback, if either can be reached. A
+ * notice without the text counts only for somebody who had no key part. */
 static bool has_reached_end(const struct page *page)
 {
     const struct sim_sight *sight = sim_screens_sight(page->id);
     uint32_t viewers = sight->viewers;
-    if (page->level >= 6) {
-        viewers &= sight->readers | ~sight->keyed;
-    } else if (page->level == 5) { /* screens.c has counted the hazard of an early round. */
-        viewers &= sight->readers | ~sight->keyed | sight->early;
-    }
+    viewers &= sight->readers | ~sight->keyed;
     bool has_last_resort = sim_ward_on_duty(SIM_WARD_LAST_RESORT, page->accepted_us);
     bool has_fallback =
-        page->level >= 4 && !page->skips_fallback && sim_ward_on_duty(SIM_WARD_FALLBACK, page->accepted_us);
+        !page->skips_fallback && sim_ward_on_duty(SIM_WARD_FALLBACK, page->accepted_us);
     if (has_last_resort || has_fallback) {
         sim_tally(&i18_last_resort, page->id);
     }
@@ -672,14 +625,8 @@ static bool is_continued(const struct page *page)
 /* What is wrong with a STAT that was replaced without an answer, or NULL. */
 static const char *replacement_fault(const struct page *page)
 {
-    if (page->level >= 4) {
-        sim_tally(&i18_continued, page->id);
-    }
+    sim_tally(&i18_continued, page->id);
     if (is_continued(page)) {
-        return NULL;
-    }
-    if (page->level < 4) {
-        sim_tally(&stat_ended_by_replacement, page->id);
         return NULL;
     }
     return "was replaced without an answer, and no later page has an answer or an alarm";
@@ -714,7 +661,7 @@ const char *sim_stat_unanswered(void)
 {
     uint32_t alarms = 0, listed = 0, open = 0;
     for (const struct page *page = pages; page < pages + page_count; page++) {
-        if (!page->is_stat || !page->has_deadline || page->level < 3) {
+        if (!page->is_stat || !page->has_deadline) {
             continue;
         }
         const char *fault = rest_fault(page);
@@ -736,7 +683,7 @@ const char *sim_stat_unanswered(void)
 const char *sim_stat_stranded(void)
 {
     for (const struct page *page = pages; page < pages + page_count; page++) {
-        if (!page->is_stat || page->level < 3 || !page->for_nurse || page->to.kind != WP_ADDRESS_USER ||
+        if (!page->is_stat || !page->for_nurse || page->to.kind != WP_ADDRESS_USER ||
             page->ended_at) {
             continue;
         }
@@ -764,11 +711,9 @@ const char *sim_stat_stranded(void)
     return NULL;
 }
 
-/* While the shards are on their way to feature level 3, a page may be given to somebody who cannot answer it.
- */
 static bool is_answerable(const struct page *page)
 {
-    return page && page->of_ward && page->is_stat && (page->level >= 3 || sim_cluster.last_level < 3);
+    return page && page->of_ward && page->is_stat;
 }
 
 bool sim_stat_answerable(const uint8_t *id)

@@ -13,8 +13,6 @@
 
 void sim_stat_begin(void);
 void sim_stat_free(void);
-/* The lowest feature level of any shard. */
-uint32_t sim_stat_level(void);
 /* After each entry that a replica has applied. */
 void sim_stat_look(const struct wp_machine *machine);
 

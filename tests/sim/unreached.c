@@ -56,12 +56,12 @@ static bool is_untaken(const struct sim_page *page)
     return !((sight->addressees | sight->deputies) & ~(1U << SIM_WARD_DISPLAY));
 }
 
-/* From level 5, a text that somebody has stored as a reader of an earlier page counts once they hold the
+/* A text that somebody has stored as a reader of an earlier page counts once they hold the
  * page's role. They get no second copy. */
 static bool has_reader_as_holder(const struct sim_page *page)
 {
     const struct sim_sight *sight = sim_screens_sight(page->id);
-    return page->level >= 5 && page->to_role &&
+    return page->to_role &&
            sight->holders & sight->called & sim_staff_present(page->address, page->sent_us);
 }
 
@@ -126,7 +126,7 @@ static bool has_right_receipts(const struct sim_page *page)
         return true;
     }
     bool is_one_each = page->finals == (uint32_t)__builtin_popcount(page->final_places);
-    if (page->level >= 5 && !page->to_team && page->finals > 1 && !sim_rota_reached_team(page->id)) {
+    if (!page->to_team && page->finals > 1 && !sim_rota_reached_team(page->id)) {
         return false; /* Following its role brings no further one. */
     }
     if (page->to_team) {
@@ -140,10 +140,10 @@ static bool has_right_receipts(const struct sim_page *page)
 static uint32_t owners_of(const struct sim_page *page)
 {
     uint32_t owners = 0;
-    bool counts_openers = page->level >= 5 && page->lane == WP__LANE__URGENT && !page->is_update;
+    bool counts_openers = page->lane == WP__LANE__URGENT && !page->is_update;
     for (const struct sim_page *earlier = page->earlier; earlier; earlier = earlier->earlier) {
         owners |= earlier->owners;
-        counts_openers = counts_openers && earlier->level >= 5;
+        counts_openers = counts_openers;
         if (counts_openers) {
             owners |= sim_openings_reported(earlier);
         }
@@ -151,16 +151,14 @@ static uint32_t owners_of(const struct sim_page *page)
     return owners;
 }
 
-/* The owners who have not opened this urgent correction or, at level 4, do not have its text on a phone. */
+/* The owners who have not opened this urgent correction. */
 static uint32_t owners_missed(const struct sim_page *page)
 {
     const struct sim_sight *sight = sim_screens_sight(page->id);
     if (page->lane != WP__LANE__URGENT || page->is_plain) {
         return 0;
     }
-    if (page->level >= 5) {
-        return owners_of(page) & ~sim_openings_possible(page);
-    }
+    return owners_of(page) & ~sim_openings_possible(page);
     if (sight->deputies) {
         return 0;
     }
@@ -172,7 +170,7 @@ static uint32_t owners_missed(const struct sim_page *page)
  */
 static uint32_t off_duty_missed(const struct sim_page *page)
 {
-    if (page->level < 6 || page->lane != WP__LANE__URGENT || page->is_plain || !page->has_deadline) {
+    if (page->lane != WP__LANE__URGENT || page->is_plain || !page->has_deadline) {
         return 0;
     }
     uint32_t nurses = page->off_duty & ~sim_openings_possible(page);
@@ -186,7 +184,7 @@ static uint32_t off_duty_missed(const struct sim_page *page)
  * somebody has seen, only under the default policy, and only with a nurse who is on duty. */
 static uint32_t keepers_of(const struct sim_page *page)
 {
-    bool must_be_opened = page->level >= 5 && page->lane == WP__LANE__URGENT && !page->is_plain &&
+    bool must_be_opened = page->lane == WP__LANE__URGENT && !page->is_plain &&
                           (page->reroutes_unopened || owners_missed(page));
     if (must_be_opened) {
         return sim_openings_possible(page) & SIM_NURSES;
@@ -209,7 +207,7 @@ static uint32_t turns_of(const struct sim_page *page)
     if (page->to_team) {
         return page->turns | page->final_places; /* A member has had her turn, even if her copy expired. */
     }
-    if (!page->to_role || sim_stat_level() < 5) {
+    if (!page->to_role) {
         return page->turns;
     }
     return page->turns | sim_staff_ever(page->address, page->sent_us);
@@ -298,7 +296,7 @@ static const char *count_fault(const char *sender)
 /* Who took an earlier STAT, and has not opened this correction of it, which has ended. */
 static uint32_t takers_missed(const struct sim_page *page)
 {
-    if (page->level < 5 || page->lane != WP__LANE__STAT || !page->ended_us || page->later ||
+    if (page->lane != WP__LANE__STAT || !page->ended_us || page->later ||
         page->is_recalled || page->is_replaced || page->is_update) {
         return 0;
     }
@@ -336,7 +334,7 @@ static const char *takers_fault(void)
 static bool lacks_late_text(const struct sim_page *page)
 {
     const struct sim_sight *sight = sim_screens_sight(page->id);
-    if (page->level < 6 || page->ended_us || page->is_recalled || page->is_replaced) {
+    if (page->ended_us || page->is_recalled || page->is_replaced) {
         return false;
     }
     const int places[] = {SIM_WARD_FALLBACK, SIM_WARD_LAST_RESORT};

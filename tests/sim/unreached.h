@@ -1,5 +1,5 @@
 /* Checks that a page which cannot reach its recipient reaches a person, and that its sender is told (I45). It
- * follows the ward's messages from feature level 4. stat.c checks how the accepted STAT messages end. */
+ * follows the ward's messages. stat.c checks how the accepted STAT messages end. */
 #ifndef WP_SIM_UNREACHED_H
 #define WP_SIM_UNREACHED_H
 

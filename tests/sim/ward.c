@@ -27,7 +27,6 @@
 #include "tests/sim/stat.h"
 #include "tests/sim/unreached.h"
 
-#define KEYED_MAX 256U
 #define STEP_US 30000U
 #define BUSY_US_MAX 4000000U
 #define TEAMS 2U
@@ -37,7 +36,7 @@
 #define NAMES_MAX 32U
 #define ROWS_MAX 32U
 #define LOSES_SHARES 1U /* This nurse's phones lose their share where the others' are locked. */
-#define DESK_WIPES 2U   /* Where feature level 4 is reached, only the help desk asks to wipe her phones. */
+#define DESK_WIPES 2U   /* Only the help desk asks to wipe her phones. */
 #define SWITCHES_OFF 3  /* Where there are roles, this nurse's phone is off while she is busy. */
 #define AWAY 4          /* Where mailboxes are small, this nurse's phone is off until the faults end. */
 #define SENDER_PAGES 8U /* Too few for a flood. */
@@ -58,7 +57,7 @@ struct phone {
 struct view {
     uint64_t index, mailbox;
     bool deactivated, full;
-    uint32_t level, phone_count;
+    uint32_t phone_count;
     struct phone phones[SIM_WARD_PHONES_MAX];
 };
 
@@ -110,17 +109,14 @@ static struct {
     uint32_t turns; /* Of the operator, whose first ones set up the teams. */
     uint64_t sent;
     uint8_t key_pages[2][UINT8_MAX + 1]; /* By the first two bytes of the alert key. */
-    struct wp_page_head
-        keyed[KEYED_MAX]; /* The last pages with a key that were sent below feature level 4. */
-    uint32_t keyed_count;
     char names[NAMES_MAX][16];
     struct wp_buffer commands; /* ProtobufCMessage *, kept for late attempts. */
 } ward;
 
 static char teams[TEAMS][8] = {"ward-0", "ward-1"};
 static uint8_t any_signed[] = {0x0a, 1, 's'};
-/* Its body has Prekey.opens_held and Prekey.reports_pages. */
-static uint8_t reporting_prekey[] = {0x0a, 4, 4 << 3, 1, 6 << 3, 1};
+/* Its body has Prekey.opens_held, reports_pages and sends_acts. */
+static uint8_t current_prekey[] = {0x0a, 6, 4 << 3, 1, 6 << 3, 1, 7 << 3, 1};
 
 /* An attempt may fire long after the order was answered. */
 static const char *name_keep(const char *name)
@@ -247,29 +243,23 @@ static bool is_switched_off(const struct user *user)
     return sleeps && sim_now_us() < user->busy_us && !ward.calm;
 }
 
-/* Whether the user's phones are of a release that takes part in feature level 5. */
-static bool reports_pages(const struct user *user)
+static bool is_person(const struct user *user)
 {
-    return sim_cluster.last_level >= 5 && place_of(user) != SIM_WARD_LEGACY &&
-           place_of(user) != SIM_WARD_DISPLAY;
+    return place_of(user) != SIM_WARD_DISPLAY;
 }
 
 /* What a phone does by itself. Returns false if it has nothing to do. */
 static bool phone_step(struct user *user, struct phone *phone)
 {
     bool nurse = user < &ward.users[SIM_WARD_NURSES];
-    if ((nurse || reports_pages(user)) && !phone->has_prekey) {
+    if (is_person(user) && !phone->has_prekey) {
         Wp__CommandPrekeysPut command = WP__COMMAND_PREKEYS_PUT__INIT;
         command.user = user->name;
         command.device = phone->name;
         command.number = phone->number;
-        command.prekey = wp_lend_bytes(any_signed, sizeof any_signed);
-        if (reports_pages(user)) {
-            command.prekey = wp_lend_bytes(reporting_prekey, sizeof reporting_prekey);
-        }
+        command.prekey = wp_lend_bytes(current_prekey, sizeof current_prekey);
         user_order(user, WP_COMMAND_PREKEYS_PUT, &command.base);
-    } else if (nurse && user != &ward.users[SIM_WARD_LEGACY] && !phone->acknowledges &&
-               sim_cluster_supports(WP_COMMAND_ACKNOWLEDGE)) {
+    } else if (nurse && !phone->acknowledges) {
         Wp__CommandSubscribe command = WP__COMMAND_SUBSCRIBE__INIT;
         command.user = user->name;
         command.device = phone->name;
@@ -310,7 +300,7 @@ static void nurse_answer(struct user *user, struct sim_screen screen)
     }
     struct sim_page *page = sim_page_find(screen.id);
     bool is_stat = sim_stat_answerable(screen.id);
-    if (!is_stat && !(page && sim_page_has_list(page) && screen.opened && reports_pages(user))) {
+    if (!is_stat && !(page && sim_page_has_list(page) && screen.opened && is_person(user))) {
         return;
     }
     struct phone *phone = screen_phone(user, screen);
@@ -348,7 +338,7 @@ static void nurse_answer(struct user *user, struct sim_screen screen)
 static struct sim_screen screen_show(struct user *user)
 {
     struct sim_screen screen = sim_screens_show(place_of(user), phones_usable(&user->view));
-    if (screen.opened && reports_pages(user) && sim_stat_level() >= 5) {
+    if (screen.opened && is_person(user)) {
         sim_openings_note(place_of(user), screen.id);
     }
     return screen;
@@ -369,11 +359,11 @@ static void unopened_report(struct user *user, struct sim_screen screen)
 
 /* People look at their phones now and then, and answer at once, later or never. A notice is answered sooner,
  * because it says that the page is overdue. Once the faults end, everybody reads everything, except the
- * nurses from feature level 5. */
+ * nurses. */
 static void person_look(struct user *user)
 {
     uint64_t phones = phones_usable(&user->view);
-    if (ward.calm && place_of(user) < SIM_WARD_NURSES && sim_stat_level() >= 5) {
+    if (ward.calm && place_of(user) < SIM_WARD_NURSES) {
         return;
     }
     while (ward.calm && screen_show(user).id) {
@@ -383,12 +373,12 @@ static void person_look(struct user *user)
     }
     if (sim_chance(ward.is_steady ? 20 : 80)) {
         user->busy_us = sim_now_us() + sim_random(BUSY_US_MAX);
-        user->is_asleep = place_of(user) < SIM_WARD_NURSES && sim_stat_level() >= 5 && sim_chance(200);
+        user->is_asleep = place_of(user) < SIM_WARD_NURSES && sim_chance(200);
     } else if (sim_chance(600)) {
         struct sim_screen screen = screen_show(user);
         if (sim_chance(screen.opened ? 150 : 500)) {
             nurse_answer(user, screen);
-        } else if (screen.id && !ward.calm && sim_cluster_supports(WP_COMMAND_UNOPENED) && sim_chance(100)) {
+        } else if (screen.id && !ward.calm && sim_chance(100)) {
             unopened_report(user, screen);
         }
     } else if (sim_chance(80)) {
@@ -400,7 +390,7 @@ static void nurse_leave(struct user *user)
 {
     Wp__CommandUserDeactivate command = WP__COMMAND_USER_DEACTIVATE__INIT;
     command.user = user->name;
-    user->has_left = sim_cluster_supports(WP_COMMAND_USER_DEACTIVATE);
+    user->has_left = true;
     user_order(user, WP_COMMAND_USER_DEACTIVATE, &command.base);
 }
 
@@ -446,14 +436,12 @@ static void helpdesk_wipe(struct user *user, Wp__CommandDeviceWipe *wipe)
     wipe->alone = false;
     wipe->from_helpdesk = true;
     wipe->by = wp_lend_text(user->wipes++ % 2 ? "omar" : "maria");
-    if (user->view.level >= 4) {
-        user_order(user, WP_COMMAND_DEVICE_WIPE, &wipe->base);
-    }
+    user_order(user, WP_COMMAND_DEVICE_WIPE, &wipe->base);
 }
 
 static bool is_helpdesks(const struct user *user)
 {
-    return user == &ward.users[DESK_WIPES] && sim_cluster.last_level >= 4;
+    return user == &ward.users[DESK_WIPES];
 }
 
 static void nurse_change(struct user *user)
@@ -600,8 +588,7 @@ static ProtobufCBinaryData envelope_pack(Wp__Header *header, uint32_t nurses, ui
     uint64_t keys[SIM_WARD_USERS];
     sim_pages_sealed(header, owners_of(envelope.key_parts, envelope.n_key_parts, keys));
     if (is_text_kept(header)) {
-        /* A page that begins below level 4 is promised no text, also if a later batch follows the upgrade. */
-        owners_of(held.parts, sim_stat_level() >= 4 ? held.n_parts : 0, keys);
+        owners_of(held.parts, held.n_parts, keys);
         sim_screens_seal(header->message_id.data, keys, fanned_out_to(header));
     }
     return wp_lend_bytes(packed, wp__envelope__pack(&envelope, packed));
@@ -661,10 +648,9 @@ static void user_step(struct user *user)
         if (!ward.calm && sim_chance(20)) {
             user_order(user, WP_COMMAND_USER_REUSE, &command.base);
         }
-    } else if (nurse && ward.leaving && sim_cluster_supports(WP_COMMAND_USER_DEACTIVATE)) {
+    } else if (nurse && ward.leaving) {
         nurse_leave(user);
     } else if (ward.leaving && phone_unusable(view)) {
-        /* At feature level 1 nobody can leave. What waits for this phone then returns to its sender. */
         Wp__CommandDeviceRemove command = WP__COMMAND_DEVICE_REMOVE__INIT;
         command.user = user->name;
         command.device = phone_unusable(view)->name;
@@ -677,7 +663,7 @@ static void user_step(struct user *user)
     } else if (place_of(user) != SIM_WARD_PORTER && (view->phone_count == 0 || user->granted)) {
         enrolment_step(user, NULL);
     } else if (is_away(user) && view->phones[0].has_prekey &&
-               (view->phones[0].acknowledges || !sim_cluster_supports(WP_COMMAND_ACKNOWLEDGE))) {
+               (view->phones[0].acknowledges)) {
         mailbox_fill(user);
     } else if (nurse && !ward.calm && !is_away(user) && sim_chance(ward.is_steady ? 2 : 15)) {
         nurse_change(user);
@@ -801,8 +787,7 @@ static void operator_step(void)
     } else if (turn == 2 * TEAMS + 1) {
         users[0] = ward.users[SIM_WARD_PORTER].name;
         members_change(wp_lend_text(&ANNEX[1]), users, 1, true);
-    } else if (ward.fallback[0] && !is_fallback_named() && sim_stat_level() >= 3 &&
-               ward.users[SIM_WARD_FALLBACK].view.mailbox) {
+    } else if (ward.fallback[0] && !is_fallback_named() && ward.users[SIM_WARD_FALLBACK].view.mailbox) {
         fallback_name();
     } else if (sim_chance(60)) {
         members_change(team, users, 1, sim_chance(450));
@@ -860,7 +845,7 @@ static Wp__Header *page_begin(const char *sender, uint32_t dead_end_per_mille)
 {
     struct copies *page = &ward.copies;
     snprintf(page->sender, sizeof page->sender, "%s", sender);
-    if (sim_stat_level() >= 4 && sim_chance(dead_end_per_mille)) {
+    if (sim_chance(dead_end_per_mille)) {
         dead_end_choose(page->address);
     } else {
         address_choose(page->address);
@@ -871,10 +856,8 @@ static Wp__Header *page_begin(const char *sender, uint32_t dead_end_per_mille)
     page->header.to_team = to.kind == WP_ADDRESS_TEAM;
     page->header.to_role = to.kind == WP_ADDRESS_ROLE;
     page->planned = PEOPLE;
-    if (sim_stat_level() >= 5) { /* A plan leaves out one person in four. */
-        uint64_t left_out = sim_random(1U << SIM_WARD_USERS);
-        page->planned &= ~(uint32_t)(left_out & sim_random(1U << SIM_WARD_USERS));
-    }
+    uint64_t left_out = sim_random(1U << SIM_WARD_USERS);
+    page->planned &= ~(uint32_t)(left_out & sim_random(1U << SIM_WARD_USERS));
     page->header.ttl_ms = sim_chance(150) ? 1 + sim_random(2000) : 0;
     return &page->header;
 }
@@ -905,26 +888,10 @@ static struct team_view team_of(const char *address)
     return ward.teams[strcmp(address + 1, teams[0]) != 0];
 }
 
-void sim_ward_key_fill(struct wp_page_head *head)
-{
-    for (uint32_t i = 0; i < ward.keyed_count && i < KEYED_MAX && !head->alert_order; i++) {
-        if (memcmp(ward.keyed[i].id, head->id, WP_UUID_SIZE) == 0) {
-            memcpy(head->alert, ward.keyed[i].alert, WP_ALERT_SIZE);
-            head->alert_order = ward.keyed[i].alert_order;
-        }
-    }
-}
-
 static void page_send(bool as_copies)
 {
     struct copies *page = &ward.copies;
-    if (page->header.alert.len > 0 && sim_stat_level() < 4) {
-        struct wp_page_head *head = &ward.keyed[ward.keyed_count++ % KEYED_MAX];
-        memcpy(head->id, page->header.message_id.data, WP_UUID_SIZE);
-        memcpy(head->alert, page->alert, WP_ALERT_SIZE);
-        head->alert_order = page->header.alert_order;
-    }
-    if (page->header.sealing == WP__SEALING__GATEWAY && sim_stat_level() >= 4) {
+    if (page->header.sealing == WP__SEALING__GATEWAY) {
         path_choose(page);
     }
     sim_pages_send(&page->header, page->planned);
@@ -932,7 +899,7 @@ static void page_send(bool as_copies)
     if (as_copies) {
         page->left = team_of(page->address).members;
         page->header.team_epoch = team_of(page->address).epoch;
-        page->for_people = sim_stat_level() >= 4 && team_of(page->address).had_person;
+        page->for_people = team_of(page->address).had_person;
         batch_send(page);
     } else {
         ward.sender = submit_order(&page->header);
@@ -955,7 +922,7 @@ static void lab_send(void)
         WP_ASSERT(wp_alert_order_ms(header->alert_order) == 0);
     }
     header->lane = WP__LANE__STAT;
-    if (corrected && sim_stat_level() >= 5) {
+    if (corrected) {
         header->lane = sim_chance(400) ? WP__LANE__STAT : WP__LANE__URGENT;
         header->is_update = sim_chance(150);
     } else if (corrected) {
@@ -974,7 +941,7 @@ static void lab_send(void)
     page_send(as_copies);
     /* The copies and the closing go to different shards, so either may reach the team's first. */
     if (as_copies && header->lane == WP__LANE__STAT && !header->alert.len && sim_rota_present() &&
-        sim_stat_level() >= 4 && !ward.operator && sim_chance(300)) {
+        !ward.operator && sim_chance(300)) {
         stat_take_back(page->id, page->address, WP__RECEIPT_STATE__CLOSED);
     }
 }
@@ -1019,12 +986,12 @@ static void sender_pursue(void)
     if (ward.copies.left) {
         batch_send(&ward.copies);
     } else if (!ward.calm && sim_chance(150)) {
-        if (sim_stat_level() >= 5 && sim_chance(300)) {
+        if (sim_chance(300)) {
             person_send();
         } else {
             lab_send();
         }
-    } else if (!ward.calm && sim_stat_level() >= 4 && sim_chance(ward.floods ? 400 : 120)) {
+    } else if (!ward.calm && sim_chance(ward.floods ? 400 : 120)) {
         monitor_send();
     }
 }
@@ -1039,7 +1006,7 @@ static void step(void *context, uint64_t argument)
         }
         bool answer =
             order && (order->command == WP_COMMAND_ACKNOWLEDGE || order->command == WP_COMMAND_DECLINE);
-        if (answer && order->error && sim_cluster_supports(order->command) && !user->has_left) {
+        if (answer && order->error && !user->has_left) {
             sim_breach(
                 "I18", "%s cannot answer a page on their phone: %s", user->name, wp_error_slug(order->error));
         }
@@ -1076,8 +1043,8 @@ void sim_ward_create(bool takes_back)
     ward.fallback = fallbacks[sim_random(sizeof fallbacks / sizeof fallbacks[0])];
     ward.floods = sim_chance(150);
     sim_cluster.has_last_resort = sim_chance(650);
-    sim_cluster.reroutes_unopened = sim_cluster.last_level >= 5 && sim_chance(300);
-    ward.is_steady = sim_cluster.last_level >= 5 && sim_rota_present() && sim_chance(600);
+    sim_cluster.reroutes_unopened = sim_chance(300);
+    ward.is_steady = sim_rota_present() && sim_chance(600);
     sim_after(100000, NULL, step, NULL, 0);
 }
 
@@ -1149,7 +1116,7 @@ bool sim_ward_is_steady(int place, uint64_t since_us)
 
 bool sim_ward_was_silent(int place, uint64_t since_us)
 {
-    return !reports_pages(&ward.users[place]) || ward.users[place].silent_us >= since_us;
+    return !is_person(&ward.users[place]) || ward.users[place].silent_us >= since_us;
 }
 
 static void phones_narrate(const struct user *user)
@@ -1274,7 +1241,6 @@ void sim_ward_look(const struct wp_machine *machine)
         uint64_t phones = phones_usable(view);
         view->index = machine->applied_index;
         view->mailbox = mailbox->number;
-        view->level = machine->level;
         view->deactivated = mailbox->deactivated_ms != 0;
         view->phone_count =
             mailbox->device_count < SIM_WARD_PHONES_MAX ? mailbox->device_count : SIM_WARD_PHONES_MAX;
@@ -1321,13 +1287,13 @@ const char *sim_ward_unfinished(void)
     if (!lacks && !ward.leaving) {
         lacks = sim_openings_unfinished();
     }
-    if (!lacks && is_fallback_named() && sim_cluster.last_level >= 4 && !ward.fallback_us) {
+    if (!lacks && is_fallback_named() && !ward.fallback_us) {
         lacks = "a shard does not hear of the fallback";
     }
     if (!lacks && ward.sender) {
         lacks = "a submit gets no answer";
     }
-    bool may_leave = ward.present && sim_cluster_supports(WP_COMMAND_USER_DEACTIVATE);
+    bool may_leave = ward.present;
     for (int place = 0; may_leave && !lacks && place < SIM_WARD_NURSES; place++) {
         lacks = ward.users[place].view.deactivated ? NULL : "a nurse does not leave";
     }

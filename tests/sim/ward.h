@@ -2,10 +2,10 @@
  * teams and covers change, and STAT messages are read, acknowledged, declined, ignored or closed. A display
  * is in its teams. In most runs the desk is the last resort, and in half of them the office is the fallback.
  *
- * From feature level 4, pages in every lane also go to an unknown name and to a team without phones. Where
+ * Pages in every lane also go to an unknown name and to a team without phones. Where
  * mailboxes are small, one nurse's is full. stat.c and unreached.c check the outcome.
  *
- * From feature level 5, phones sleep and nurses overlook messages. People report what they open (openings.h),
+ * Phones sleep and nurses overlook messages. People report what they open (openings.h),
  * and take pages. Forwards and replies need a real device, so only real phones make them (phones/). */
 #ifndef WP_SIM_WARD_H
 #define WP_SIM_WARD_H
@@ -16,9 +16,8 @@
 #define SIM_WARD_DESK "desk"
 #define SIM_WARD_PHONES_MAX 3U
 
-/* Places of the ward's users. The nurses come first, and the first of them has phones of release 0.1.0. */
+/* Places of the ward's users. The nurses come first. */
 enum {
-    SIM_WARD_LEGACY,
     SIM_WARD_NURSES = 5,
     SIM_WARD_DISPLAY = SIM_WARD_NURSES,
     SIM_WARD_LAST_RESORT,
@@ -36,9 +35,6 @@ uint32_t sim_ward_bit(const char *user);
 /* Whether the name may have had another holder. */
 bool sim_ward_has_left(int place);
 struct wp_page_head;
-/* Adds the alert key and order with which the ward sent the page, which a head lacks below feature level 4.
- */
-void sim_ward_key_fill(struct wp_page_head *head);
 /* Whether the desk has been the last resort, or the office the fallback, ever since this time, with a phone
  * and room in its mailbox. */
 bool sim_ward_on_duty(int place, uint64_t since_us);

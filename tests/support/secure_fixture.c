@@ -37,7 +37,7 @@ void randomness_seed(uint64_t seed)
 void prekeys_make(struct prekeys *prekeys, struct device *device)
 {
     struct wp_buffer bytes = WP_BUFFER_INIT;
-    WP_ASSERT(wp_prekey_make(&device->keys, 7, NOW_MS, 3, prekeys->secret, &bytes) == WP_OK);
+    WP_ASSERT(wp_prekey_make(&device->keys, 7, NOW_MS, prekeys->secret, &bytes) == WP_OK);
     prekeys->prekey = signed_take(&bytes, &device->arena);
     wp_buffer_free(&bytes);
     crypto_box_keypair(prekeys->one_time_public, prekeys->one_time_secret);

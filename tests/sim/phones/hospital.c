@@ -88,7 +88,7 @@ static void stat_deadline_set(void)
 void sim_hospital_start(uint32_t routers, uint32_t gateways, uint32_t level)
 {
     sim_cluster_create(routers, gateways);
-    sim_cluster.level = sim_cluster.last_level = level;
+    sim_cluster.first_level = sim_cluster.level = sim_cluster.last_level = level;
     sim_cluster.mailbox_messages_max = SIM_MAILBOX_ROOMY;
     sim_cluster.delivery_timeout_ms = 30000;
     sim_cluster.has_last_resort = false;

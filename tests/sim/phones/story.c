@@ -346,7 +346,7 @@ static bool option_take(int choice)
         return true;
     case 'e':
         options.level = (uint32_t)strtoul(optarg, NULL, 10);
-        return options.level >= WP_FEATURE_LEVEL_MIN && options.level <= WP_FEATURE_LEVEL_MAX;
+        return options.level >= WP_FEATURE_LEVEL_FLOOR && options.level <= WP_FEATURE_LEVEL_MAX;
     default:
         return false;
     }

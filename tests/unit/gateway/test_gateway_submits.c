@@ -77,10 +77,9 @@ static Wp__Lane lane_of(uint64_t publish)
 }
 
 /* A sealed envelope is one that says so, and for which devices. */
-static int seal(void *context, struct wp_slice packed, bool allow_binary, struct wp_buffer *out,
+static int seal(void *context, struct wp_slice packed, struct wp_buffer *out,
     struct wp_submit_list *ret_list)
 {
-    (void)allow_binary;
     const struct model *model = context;
     if (model->known_devices == 0) {
         return WP_E_NOT_FOUND;
