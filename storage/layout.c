@@ -6,7 +6,7 @@
 #include "base/error.h"
 
 void wp_entry_seal(
-    const struct wp_log_entry *entry, const uint8_t key[WP_ENTRY_KEY_SIZE], uint8_t head[WP_ENTRY_HEAD_SIZE])
+    const struct wp_log_entry *entry, const uint8_t key[WP_ENTRY_KEY_SIZE], uint8_t head[WP_ENTRY_PREFIX_SIZE])
 {
     uint8_t *meta = head + WP_RECORD_HEADER_SIZE;
     meta[0] = entry->kind;

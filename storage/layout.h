@@ -22,7 +22,7 @@
 
 #define WP_ENTRY_KEY_SIZE 12u
 #define WP_ENTRY_META_SIZE 9u
-#define WP_ENTRY_HEAD_SIZE (WP_RECORD_HEADER_SIZE + WP_ENTRY_META_SIZE)
+#define WP_ENTRY_PREFIX_SIZE (WP_RECORD_HEADER_SIZE + WP_ENTRY_META_SIZE)
 #define WP_HARD_KEY_SIZE 5u
 #define WP_HARD_RECORD_SIZE (WP_RECORD_HEADER_SIZE + 40u)
 #define WP_MARKER_RECORD_SIZE (WP_RECORD_HEADER_SIZE + 40u)
@@ -55,7 +55,7 @@ static inline void wp_applied_key(uint8_t key[WP_APPLIED_KEY_SIZE], uint32_t sha
 
 /* Everything of an entry's record but its data, which follows it unchanged. */
 void wp_entry_seal(
-    const struct wp_log_entry *entry, const uint8_t key[WP_ENTRY_KEY_SIZE], uint8_t head[WP_ENTRY_HEAD_SIZE]);
+    const struct wp_log_entry *entry, const uint8_t key[WP_ENTRY_KEY_SIZE], uint8_t head[WP_ENTRY_PREFIX_SIZE]);
 /* Verifies; the entry gets index, term and kind (data is not touched), *ret_data points into `record`.
  * WP_E_CORRUPT. */
 int wp_entry_record_open(

@@ -22,7 +22,7 @@
 
 struct sealed_entry {
     uint8_t key[WP_ENTRY_KEY_SIZE];
-    uint8_t head[WP_ENTRY_HEAD_SIZE];
+    uint8_t head[WP_ENTRY_PREFIX_SIZE];
 };
 
 static int round_put_entry(

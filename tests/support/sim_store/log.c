@@ -113,9 +113,9 @@ static void put_entry(struct sim_node **log, uint32_t shard, const struct wp_log
 {
     uint8_t key[SIM_LOG_KEY_SIZE];
     entry_map_key(key, shard, entry->index);
-    struct wp_bytes *record = sim_bytes_create(WP_ENTRY_HEAD_SIZE + entry->data->size);
+    struct wp_bytes *record = sim_bytes_create(WP_ENTRY_PREFIX_SIZE + entry->data->size);
     wp_entry_seal(entry, key + 1, record->data);
-    memcpy(record->data + WP_ENTRY_HEAD_SIZE, entry->data->data, entry->data->size);
+    memcpy(record->data + WP_ENTRY_PREFIX_SIZE, entry->data->data, entry->data->size);
     sim_map_put(log, wp_slice(key, sizeof key), record);
     wp_bytes_release(&record);
 }

@@ -407,7 +407,7 @@ static void entry_copied_over_another_is_noticed(void **state)
     rocks_settle(store);
     /* Entry 40 once more, under the key of 41, and 61 is gone. The committer has nothing to do meanwhile. */
     uint8_t key[WP_ENTRY_KEY_SIZE];
-    uint8_t head[WP_ENTRY_HEAD_SIZE];
+    uint8_t head[WP_ENTRY_PREFIX_SIZE];
     struct wp_log_entry entry = {40, 2, 1, NULL};
     struct wp_buffer round = WP_BUFFER_INIT;
     wp_entry_key(key, 1, 40);

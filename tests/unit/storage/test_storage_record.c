@@ -82,12 +82,12 @@ static void an_entry_under_a_neighbours_key_is_noticed(void **state)
 {
     (void)state;
     uint8_t key[WP_ENTRY_KEY_SIZE];
-    uint8_t record[WP_ENTRY_HEAD_SIZE + 5];
+    uint8_t record[WP_ENTRY_PREFIX_SIZE + 5];
     struct wp_bytes *data = wp_bytes_copy("hello", 5);
     struct wp_log_entry entry = {7, 3, 2, data};
     wp_entry_key(key, 1, 7);
     wp_entry_seal(&entry, key, record);
-    memcpy(record + WP_ENTRY_HEAD_SIZE, "hello", 5);
+    memcpy(record + WP_ENTRY_PREFIX_SIZE, "hello", 5);
     wp_bytes_release(&data);
     struct wp_log_entry found = {0};
     struct wp_slice content;
