@@ -21,7 +21,7 @@
 #define COUNT_DEFAULT 20
 #define WAIT_MS 3000U
 #define RETRY_MS 15000U             /* After a look-up that was incomplete or not answered. */
-#define REFUSED_MS (5U * 60 * 1000) /* After a refusal, as from a cluster that is too old. */
+#define REFUSED_MS (5U * 60 * 1000) /* After a refusal. */
 
 static bool is_open(const struct wp_core *core, const struct wp_directory_rpc *rpc)
 {

@@ -1,5 +1,5 @@
 /* Gives, removes and receives a thumbs-up. It travels as a quiet letter of its own kind, so it wakes no
- * phone, counts as no message, and is ignored by release 0.4.0 and earlier. */
+ * phone, and counts as no message. */
 #ifndef WP_CORE_REACTIONS_H
 #define WP_CORE_REACTIONS_H
 

@@ -1,5 +1,4 @@
-/* An unopened page below STAT follows its role to each new holder, and its team to new members. From feature
- * level 5.
+/* An unopened page below STAT follows its role to each new holder, and its team to new members.
  *
  * The new reader gets the cluster's notice, which carries the text if this device has a held key part.
  * Otherwise the text comes as a resend or as a colleague's copy, before or after the notice. Either way the

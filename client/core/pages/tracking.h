@@ -2,8 +2,7 @@
  * it (docs/developer/threads.md, "Pages without a home").
  *
  * Each report is stored, and its RPC is repeated until it is answered (stat.h). A refusal only means that the
- * cluster does not follow that page, so the user never hears of one. Below feature level 5, only an
- * integration's messages are reported. */
+ * cluster does not follow that page, so the user never hears of one. */
 #ifndef WP_CORE_TRACKING_H
 #define WP_CORE_TRACKING_H
 

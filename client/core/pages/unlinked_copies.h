@@ -1,6 +1,6 @@
-/* Automatic passing on for clusters below feature level 5, and for messages that could not be linked: their
- * writer has release 0.4.0 or earlier, their page has no list, or the cluster has refused the link. A linked
- * message needs none of this (docs/developer/threads.md, "Passing on").
+/* Automatic passing on for messages that are not linked: release 0.4.0 or earlier wrote them, their page has
+ * no list, or the cluster has refused the link. A linked message needs none of this
+ * (docs/developer/threads.md, "Passing on").
  *
  * A message leaves only from a STAT that is recent and that nobody has answered, as far as this device knows,
  * or to the first who answers. So the cluster cannot ask for old messages. */

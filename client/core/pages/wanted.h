@@ -1,6 +1,6 @@
 /* The notice `wanted`: somebody lacks a page or one of its messages, because nobody could encrypt it for them
- * (docs/developer/threads.md, "Passing on"). From feature level 5, this is the only case in which a device
- * passes a linked message on by itself. */
+ * (docs/developer/threads.md, "Passing on"). This is the only case in which a device passes a linked message
+ * on by itself. */
 #ifndef WP_CORE_WANTED_H
 #define WP_CORE_WANTED_H
 

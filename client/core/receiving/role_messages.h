@@ -26,8 +26,8 @@ bool wp_unreached_mark(struct wp_core *core, const struct wp_connection_message 
 bool wp_role_service_confirms(struct wp_core *core, const Wp__HomeMessage *message);
 /* Sends the event `role` if the stored message says that a role has come or gone. */
 void wp_role_service_tell(struct wp_core *core, const Wp__HomeMessage *message);
-/* Whether it says that a role has ended, and a newer notice that it is this user's has overtaken it. Only a
- * cluster below feature level 4 sends these in different lanes. */
+/* Whether it says that a role has ended, and a newer notice that it is this user's has overtaken it. A
+ * mailbox may still hold such notices from below feature level 4, which used different lanes. */
 bool wp_role_service_superseded(struct wp_core *core, const Wp__HomeMessage *message);
 
 #endif

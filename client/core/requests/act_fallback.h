@@ -1,5 +1,5 @@
-/* Turns the queued acts of a page that has lost its home into the letters of feature level 5, so that nothing
- * which the user has done is lost (docs/developer/pages.md, "Pages without a home"). */
+/* Turns the queued acts of a page that has lost its home into letters, so that nothing which the user has
+ * done is lost (docs/developer/pages.md, "Pages without a home"). */
 #ifndef WP_CORE_ACT_FALLBACK_H
 #define WP_CORE_ACT_FALLBACK_H
 

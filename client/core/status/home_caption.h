@@ -10,7 +10,7 @@ struct wp_caption wp_home_caption(const struct wp_core *core, const struct wp_ro
 /* Completes the member `status`, which has the caption's code and its usual text. */
 void wp_home_status_complete(struct wp_core *core, const Wp__HomeMessage *page, const struct wp_work *work,
     struct wp_caption caption, json_t *out);
-/* Adds the members of `work` that releases before 0.6.0 lack. This also serves a page without a status. */
+/* Adds the members of `work` that concern sides and acts. This also serves a page without a status. */
 void wp_home_work_json_add(
     struct wp_core *core, const Wp__HomeMessage *page, const struct wp_work *work, json_t *out);
 /* Why the home has voided this user's last act, which the page must have; NULL if the user need not know. */

@@ -6,7 +6,7 @@
  * events agree.
  *
  * A statement's clock is just above the last event that its writer had. A reply's is also at least the
- * reply's order (sequence.h). From feature level 5, two more rules hold:
+ * reply's order (sequence.h). Two more rules hold:
  * - A reply's clock stays when the outbox corrects the reply's time, because later events build on it.
  * - A statement says which follow-ups its writer had, because clocks cannot tell whether two events crossed.
  *   A Done that crosses the follow-up "BP now 70" leaves the page open, wherever it sorts.
