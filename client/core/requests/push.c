@@ -92,6 +92,9 @@ int wp_push_request(struct wp_core *core, struct wp_request *request)
     ask.test = wp_json_true(request->in, "test");
     struct wp_slice payload;
     int error = wp_directory_call(core, request, WP_PUSH_METHOD, &ask.base, &payload);
+    if (error == WP_E_NOT_FOUND) { /* The gateway has no push settings. */
+        return json_object_set_new(request->out, "state", json_string("unconfigured")) ? WP_E_NOMEM : WP_OK;
+    }
     if (error == WP_E_DENIED) {
         (void)snprintf(
             request->text, sizeof request->text, "this push service is not allowed; see push.hosts");
