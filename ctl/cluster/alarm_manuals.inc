@@ -30,5 +30,6 @@
 {"backup-overdue", "operator/backup.md#schedule-it"},
 {"journal-silent", "operator/lock-journal.md#collect-the-journal"},
 {"archive-silent", "operator/report-archive.md"},
+{"upgrade-overdue", "operator/upgrade.md#the-feature-level"},
 {"directory-sync", "operator/directory.md#failures"},
 {"schedule-sync", "operator/rota-feeds.md"},
