@@ -46,8 +46,7 @@ static void held_make(const uint8_t key[WP_CONTENT_KEY_SIZE])
     Wp__KeyPart part = WP__KEY_PART__INIT, *parts = &part;
     Wp__Sealed sealed = WP__SEALED__INIT;
     WP_ASSERT(wp_prekey_check(real.bob.certificate, real.prekeys.prekey, &real.arena, &prekey) == WP_OK);
-    wp_held_begin(&real.alice.keys.sign, &paged, &sealer);
-    sealer.body = wp_slice("body", 4);
+    wp_held_begin(&paged, &sealer);
     WP_ASSERT(wp_held_seal(&sealer, "bob/phone", prekey, key, &packed) == WP_OK);
     part.part = wp_lend_bytes(packed.data, packed.size);
     sealed.body = wp_lend_bytes("body", 4);

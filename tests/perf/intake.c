@@ -13,7 +13,6 @@
 int main(void)
 {
     struct rig *rig = rig_create();
-    rig->feature_level = 4;
     rig->folders = "/dev/shm"; /* The sender's disk is not measured. */
     struct rig_device *ann = rig_add(rig, "ann", "phone");
     rig->folders = "/tmp";

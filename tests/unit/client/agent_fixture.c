@@ -1,6 +1,7 @@
 #include "tests/unit/client/agent_fixture.h"
 
 #include "base/error.h"
+#include "client/core/outbox/outbox.h"
 #include "client/mqtt/connection_internal.h"
 #include "tests/support/test.h"
 
@@ -23,6 +24,14 @@ void agent_settle(void)
 void agent_reconnect(struct rig_device *device)
 {
     rig_up(device);
+    rig_run(rig);
+}
+
+void agent_letter_send(struct rig_device *device, const char *to, const Wp__Letter *letter)
+{
+    Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
+    outgoing.to = wp_lend_text(to);
+    assert_int_equal(wp_outbox_add(device->core, &outgoing, letter), WP_OK);
     rig_run(rig);
 }
 

@@ -13,6 +13,8 @@ int agent_teardown(void **state);
 void agent_settle(void);
 /* Brings the device online, and runs. */
 void agent_reconnect(struct rig_device *device);
+/* Sends any routine letter past the requests, as a program of an earlier release would, and runs. */
+void agent_letter_send(struct rig_device *device, const char *to, const Wp__Letter *letter);
 /* Decodes a valid message into the rig's arena. */
 void *agent_unpack(const ProtobufCMessageDescriptor *type, struct wp_slice packed);
 /* Delivers a PUBLISH of the gateway. `pairs` has names and values of user properties, then NULL. */

@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "base/error.h"
+#include "proto/frame.h"
 #include "proto/mqtt/mqtt.h"
 
 #define CLUSTER 77u
@@ -22,7 +23,7 @@ struct rig *rig_create(void)
     assert_true(sodium_init() >= 0);
     rig->now_ms = 1800000000000;
     rig->folders = "/tmp";
-    rig->feature_level = 3;
+    rig->feature_level = WP_FEATURE_LEVEL_MAX;
     for (unsigned i = 0; i < RIG_NOBODIES_MAX; i++) {
         snprintf(rig->nobody[i], sizeof rig->nobody[i], "x%03u", i);
     }
@@ -513,6 +514,8 @@ static int port_ask(void *context, const char *method, uint64_t number, struct w
     } else if (strcmp(method, "decline") == 0) {
         event.error = rig->decline_error;
         rig->declined_count += !event.error;
+    } else if (!strcmp(method, "act") || !strcmp(method, "page") || !strcmp(method, "link")) {
+        event.error = WP_E_NOT_FOUND;
     } else if (strcmp(method, "recall") == 0) {
         rig->recalled_count++;
     } else if (strcmp(method, "team") == 0) {

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "proto/frame.h"
 #include "proto/mqtt/mqtt.h"
 #include "tests/support/test.h"
 
@@ -49,6 +50,8 @@ static int login(struct fake_cluster *cluster, struct wp_slice password, struct 
         return WP_E_LINK_USED;
     }
     cluster->confirmed = token->heard;
+    cluster->token_level = token->level;
+    cluster->logins++;
     return cluster->refusal;
 }
 
@@ -128,9 +131,7 @@ static void question_answer(struct fake *fake, const struct wp_mqtt_packet *ques
         error = strcmp(ask->user, "ann") == 0 ? devices_answer(cluster, arena, &out) : WP_E_UNAVAILABLE;
     } else if (wp_slice_equal(topic, wp_text_slice("wp/v1/rpc/prekeys"))) {
         reply.publish.topic = wp_text_slice("wp/v1/reply/prekeys");
-        bool fails = cluster->upload_error && cluster->uploads >= cluster->uploads_max;
-        cluster->uploads += !fails;
-        error = fails ? cluster->upload_error : wp_pack(&cluster->policy.base, &out);
+        error = cluster->upload_error ? cluster->upload_error : wp_pack(&cluster->policy.base, &out);
     } else if (wp_slice_equal(topic, wp_text_slice("wp/v1/rpc/share"))) {
         reply.publish.topic = wp_text_slice("wp/v1/reply/share");
         error =
@@ -404,6 +405,7 @@ int fake_setup(void **state)
     fake->clocks.wall_ms = 1800000000000;
     wp__prekeys_state__init(&fake->cluster.policy);
     fake->cluster.policy.one_time_left = 100;
+    fake->cluster.policy.feature_level = WP_FEATURE_LEVEL_MAX;
     randombytes_buf(fake->cluster.share, sizeof fake->cluster.share);
     fake_link_issue(fake, 0);
     fake_restart(fake, 0);

@@ -27,12 +27,12 @@ struct fake_cluster {
     bool share_lost;
     unsigned deposits; /* Attempts that carried the share. */
     int deposit_error;
-    int refusal;   /* WP_E_LOCKED or WP_E_WIPED; set with fake_refuse. */
+    int refusal;   /* Of every login; set with fake_refuse. */
     int confirmed; /* The refusal that the device last confirmed. */
     Wp__PrekeysState policy;
-    unsigned uploads;     /* Of prekeys, that were accepted. */
-    unsigned uploads_max; /* Any further one fails with `upload_error`. */
-    int upload_error;
+    int upload_error; /* The answer to every upload of prekeys. */
+    unsigned logins;  /* With a valid token, whether refused or not. */
+    uint32_t token_level; /* Of the last one. */
 };
 
 struct fake {

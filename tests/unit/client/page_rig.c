@@ -95,14 +95,14 @@ void page_accept(
     (void)snprintf(cluster.to, sizeof cluster.to, "%s", publish->recipient);
 }
 
-static int setup(uint32_t level)
+int page_setup(void **state)
 {
+    (void)state;
     memset(&cluster, 0, sizeof cluster);
     cluster.missed = "";
     cluster.holder = "bob";
     cluster.notice = "message";
     rig = rig_create();
-    rig->feature_level = level;
     rig->folders = "/dev/shm";
     rig->answer = answer;
     rig->accept = page_accept;
@@ -111,18 +111,6 @@ static int setup(uint32_t level)
     bob = rig_add(rig, "bob", "phone");
     cat = rig_add(rig, "cat", "phone");
     return 0;
-}
-
-int page_setup(void **state)
-{
-    (void)state;
-    return setup(3);
-}
-
-int page_setup_4(void **state)
-{
-    (void)state;
-    return setup(4);
 }
 
 int page_teardown(void **state)

@@ -36,9 +36,8 @@ struct page_cluster {
 extern struct page_cluster cluster;
 extern struct rig_device *ann, *bob, *cat;
 
-/* For cmocka. The first is at feature level 3. */
+/* For cmocka. */
 int page_setup(void **state);
-int page_setup_4(void **state);
 int page_teardown(void **state);
 
 /* The rig's hook that makes a message of Ann's her last one. */

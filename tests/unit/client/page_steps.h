@@ -15,7 +15,7 @@ static char page_id[WP_UUID_TEXT_SIZE];
 
 static inline int setup(void **state)
 {
-    page_setup_4(state);
+    page_setup(state);
     dan = rig_add(rig, "dan", "phone");
     return 0;
 }

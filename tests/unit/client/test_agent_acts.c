@@ -59,14 +59,9 @@ static int home_answer(struct rig *asked, const char *method, struct wp_slice qu
     return home.error;
 }
 
-static int setup_6(void **state)
+static int set_up(void **state)
 {
     setup(state);
-    rig->feature_level = 6;
-    for (unsigned i = 0; i < rig->count; i++) {
-        rig_down(&rig->devices[i]);
-        agent_reconnect(&rig->devices[i]);
-    }
     memset(&home, 0, sizeof home);
     home.others = rig->answer;
     rig->answer = home_answer;
@@ -145,7 +140,7 @@ static const char *caution_later(const char *about)
     return json_string_value(caution);
 }
 
-TEST_FIXTURE(setup_6, teardown);
+TEST_FIXTURE(set_up, teardown);
 
 TEST(a_take_needs_the_takers_signature)
 {

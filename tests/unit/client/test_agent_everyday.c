@@ -21,20 +21,6 @@ static void accept_note(
     }
 }
 
-static int (*rig_answer)(struct rig *, const char *, struct wp_slice, struct wp_buffer *);
-
-/* The cluster keeps no list of any page. */
-static int answer(struct rig *same, const char *method, struct wp_slice question, struct wp_buffer *out)
-{
-    if (strcmp(method, "page") == 0 || strcmp(method, "link") == 0) {
-        return WP_E_NOT_FOUND;
-    }
-    if (strcmp(method, "read") == 0) {
-        return WP_OK;
-    }
-    return rig_answer(same, method, question, out);
-}
-
 static void all_restart(void)
 {
     for (unsigned i = 0; i < rig->count; i++) {
@@ -47,11 +33,7 @@ static int set_up(void **state)
 {
     setup(state);
     desk = rig_add(rig, "bob", "desk");
-    rig_answer = rig->answer;
-    rig->answer = answer;
     rig->accept = accept_note;
-    rig->feature_level = 5;
-    all_restart();
     return 0;
 }
 
@@ -279,17 +261,6 @@ TEST(a_reply_in_a_teams_chat_does_not_pass_for_part_of_a_forward)
     assert_null(at(found(dan, "bed 4"), "work"));
 }
 
-TEST(an_older_clients_chat_is_not_muted_because_it_may_answer_a_page)
-{
-    rig->feature_level = 4;
-    struct rig_device *eve = rig_add(rig, "eve", "phone");
-    ask(bob, json_pack("{s:s, s:s, s:I}", "do", "preference", "chat", "@eve", "muted_until",
-                 (json_int_t)INT64_MAX));
-    rig_write(bob, "eve", "urgent", "sats 85");
-    rig_write(eve, "bob", "routine", "give oxygen");
-    assert_false(arrived_muted(bob, "give oxygen"));
-}
-
 static bool can_mute_system(struct rig_device *device, bool has_alert_key)
 {
     Wp__HomeMessage message = WP__HOME_MESSAGE__INIT;
@@ -307,6 +278,4 @@ TEST(a_system_is_muted_only_if_its_message_is_known_to_have_no_alert_key)
 {
     assert_true(can_mute_system(bob, false));
     assert_false(can_mute_system(bob, true));
-    rig->feature_level = 4;
-    assert_false(can_mute_system(rig_add(rig, "eve", "phone"), false));
 }

@@ -35,7 +35,7 @@ static struct {
 static int setup(void **state)
 {
     memset(&loot, 0, sizeof loot);
-    page_setup_4(state);
+    page_setup(state);
     mal = rig_add(rig, "mal", "phone");
     return 0;
 }
@@ -291,8 +291,7 @@ TEST(a_reader_cannot_replay_a_message_to_a_stranger_as_a_cover)
     rig_write(mal, "cat", "routine", "hello");
     intercept("stat", "give 10 mg");
     assert_int_equal(wp_contact_load(mal->core, "cat", &contact), WP_OK);
-    wp_held_begin(&mal->keys.sign, &loot.bound, &sealer);
-    sealer.body = wp_binary_slice(cluster.sealed->body);
+    wp_held_begin(&loot.bound, &sealer);
     assert_int_equal(wp_held_seal(&sealer, "cat/phone", contact->devices[0]->prekey, loot.key, &box), WP_OK);
     const ProtobufCBinaryData real = cluster.sealed->held[0]->part;
     cluster.sealed->held[0]->part = wp_lend_bytes(box.data, box.size);

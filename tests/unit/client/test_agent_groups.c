@@ -465,9 +465,6 @@ TEST(an_old_team_whose_name_has_the_form_of_an_id_can_still_be_paged)
 static void recall_after(const char *action, const char *more)
 {
     char id[WP_UUID_TEXT_SIZE];
-    rig->feature_level = 3;
-    rig_kill(ann);
-    rig_run(rig);
     assert_int_equal(create(), WP_OK);
     const json_t *answer =
         rig_ask(ann, json_pack("{s:s, s:s, s:s}", "do", "send", "team", cluster.id, "text", "wrong"), NULL);
@@ -513,9 +510,6 @@ TEST(refusals_say_what_is_wrong)
         {"{\"name\": \"a\", \"users\": [\"#icu\"]}", WP_OK, WP_E_INVALID, "username"},
         {"{\"name\": \"a\", \"users\": [\"bob\", \"zed\"]}", WP_OK, WP_E_UNKNOWN_RECIPIENT,
             "\"zed\" is not in"},
-        {"{\"name\": \"a\", \"users\": [\"bob\"]}", WP_E_FEATURE_LEVEL, WP_E_FEATURE_LEVEL,
-            "finish upgrading"},
-        {"{\"name\": \"a\", \"users\": [\"bob\"]}", WP_E_NOT_FOUND, WP_E_FEATURE_LEVEL, "finish upgrading"},
         {"{\"name\": \"a\", \"users\": [\"bob\"]}", WP_E_GROUP_LIMIT, WP_E_GROUP_LIMIT, "leave one"},
     };
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {

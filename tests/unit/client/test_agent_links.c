@@ -87,11 +87,6 @@ static int links_setup(void **state)
     home.holder = "";
     rig_answer = rig->answer;
     rig->answer = answer;
-    rig->feature_level = 5;
-    for (unsigned i = 0; i < rig->count; i++) {
-        rig_kill(&rig->devices[i]);
-    }
-    agent_settle();
     return 0;
 }
 
@@ -386,7 +381,7 @@ TEST(a_busy_gateway_is_not_the_pages_bound)
     assert_string_equal(text_at(found(ann, "I meant"), "link.state"), "linked");
 }
 
-TEST(a_page_without_a_list_is_passed_on_as_below_level_5)
+TEST(the_replies_on_a_page_without_a_list_are_passed_on)
 {
     home.page_error = WP_E_NOT_FOUND;
     bob_page("stat", "bed 4");
@@ -398,17 +393,18 @@ TEST(a_page_without_a_list_is_passed_on_as_below_level_5)
     assert_int_equal(home.link_asks, 0);
 }
 
-TEST(the_reply_of_a_device_that_makes_no_links_is_still_passed_on)
+TEST(an_unlinked_reply_from_release_0_4_0_is_still_passed_on)
 {
-    rig->feature_level = 4;
-    struct rig_device *eve = rig_add(rig, "eve", "phone");
-    agent_settle();
-    rig->feature_level = 5;
-    home.address = home.people[0] = "eve";
-    rig_write(ann, "eve", "stat", "bed 4");
-    rig->accept = NULL;
-    wp_uuid_format(cluster.id, page_id);
-    type(eve, "bed 4", "give 2 units");
+    bob_page("stat", "bed 4");
+    Wp__Reference about = WP__REFERENCE__INIT;
+    Wp__Thread thread = WP__THREAD__INIT;
+    Wp__Letter letter = WP__LETTER__INIT;
+    about.sender = wp_lend_text("ann");
+    about.id = wp_lend_bytes(cluster.id, WP_UUID_SIZE);
+    thread.page = &about;
+    letter.thread = &thread;
+    letter.text = wp_binary(wp_text_slice("give 2 units"));
+    agent_letter_send(bob, "ann", &letter);
     assert_int_equal(home.link_asks, 0);
     page_release(cat, 0, "overdue");
     notify(ann, "covered", "cat", "");

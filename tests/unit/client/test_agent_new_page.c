@@ -1,4 +1,4 @@
-/* At feature level 6: the requests that begin a page in another way than by its lane or address. */
+/* The requests that begin a page in another way than by its lane or address. */
 #include <time.h>
 
 #include "base/error.h"
@@ -20,35 +20,12 @@ static void purpose_note(
     }
 }
 
-static void level_raise(uint32_t level)
-{
-    rig->feature_level = level;
-    for (unsigned i = 0; i < rig->count; i++) {
-        rig_down(&rig->devices[i]);
-        agent_reconnect(&rig->devices[i]);
-    }
-}
-
-static int setup_5(void **state)
-{
-    setup(state);
-    level_raise(5);
-    return 0;
-}
-
-static int setup_6(void **state)
-{
-    setup(state);
-    level_raise(6);
-    return 0;
-}
-
 static json_t *routine_page(const char *to, const char *text)
 {
     return json_pack("{s:s, s:s, s:s, s:b}", "do", "send", "to", to, "text", text, "as_page", true);
 }
 
-TEST_FIXTURE(setup_6, page_teardown);
+TEST_FIXTURE(setup, page_teardown);
 
 TEST(a_routine_message_is_a_page_only_if_it_is_marked)
 {
@@ -87,13 +64,6 @@ TEST(a_routine_page_is_not_a_reply)
         "text", "x", "as_page", true);
     REFUSES(
         ann, WP_E_INVALID, "{s:s, s:s, s:s, s:s}", "do", "send", "to", "bob", "text", "x", "as_page", "yes");
-}
-
-TEST_WITH(below_level_6_only_what_is_a_page_anyway_can_be_marked, setup_5, page_teardown)
-{
-    assert_int_equal(refusal(ann, routine_page("bob", "renew the statin")), WP_E_FEATURE_LEVEL);
-    assert_null(found(ann, "statin"));
-    assert_int_equal(refusal(ann, routine_page("%cardio", "bed 4")), WP_OK);
 }
 
 static json_t *correction(struct rig_device *device, const char *about, const char *text)
@@ -160,13 +130,6 @@ TEST(only_ones_own_standing_page_can_be_corrected)
     SHOWS(ann, "four", "Waiting for bob");
     ask(ann, correction(ann, "four", "bed nine"));
     assert_int_equal(refusal(ann, correction(ann, "four", "x")), WP_E_INVALID);
-}
-
-TEST_WITH(a_correction_needs_level_6, setup_5, page_teardown)
-{
-    rig_write(ann, "bob", "urgent", "bed four");
-    assert_null(at(found(ann, "four"), "correctable"));
-    assert_int_equal(refusal(ann, correction(ann, "four", "bed nine")), WP_E_FEATURE_LEVEL);
 }
 
 static json_t *chat_forward(struct rig_device *device, const char *about, const char *to)
@@ -243,11 +206,4 @@ TEST(a_page_or_a_forward_without_as_page_is_forwarded_as_it_is)
     rig_write(ann, "bob", "urgent", "bleeding");
     ask(bob, chat_forward(bob, "bleeding", "dan"));
     assert_string_equal(text_at(found(dan, "bleeding"), "from"), "ann");
-}
-
-TEST_WITH(below_level_6_chat_is_forwarded_as_it_is, setup_5, page_teardown)
-{
-    rig_write(ann, "bob", "routine", "fever");
-    ask(bob, chat_forward(bob, "fever", "dan"));
-    assert_string_equal(text_at(found(dan, "fever"), "from"), "ann");
 }

@@ -43,17 +43,7 @@ static void come_online(struct rig_device *device, uint64_t lag_ms)
     time_pass();
 }
 
-static int setup_level_5(void **state)
-{
-    setup(state);
-    rig->feature_level = 5;
-    for (unsigned i = 0; i < rig->count; i++) {
-        come_online(&rig->devices[i], 0);
-    }
-    return 0;
-}
-
-TEST_FIXTURE(setup_level_5, page_teardown);
+TEST_FIXTURE(setup, page_teardown);
 
 static void follow_up_cross(struct rig_device *offline)
 {

@@ -103,13 +103,9 @@ static void receipt_give(const char *state, const char *person, const char *erro
     run();
 }
 
-TEST(a_queued_message_is_cancelled_at_any_level)
+TEST(a_queued_message_is_cancelled)
 {
-    rig->feature_level = 2;
-    rig_kill(ann);
     send_text("bob", "1");
-    assert_int_equal(recall(ann), WP_E_FEATURE_LEVEL);
-    assert_string_equal(rig_chat(ann, "@bob"), "delivered 1");
     rig_down(ann);
     queue("bob", "2", "stat");
     assert_int_equal(recall(ann), WP_OK);

@@ -29,7 +29,6 @@ static int setup(void **state)
     struct wp_buffer secrets = WP_BUFFER_INIT;
     Wp__Devices devices = WP__DEVICES__INIT;
     rig = rig_create();
-    rig->feature_level = 5;
     rig->answer = history_answer;
     is_delivered = false;
     phone = rig_add(rig, "omar", "new");

@@ -291,14 +291,11 @@ TEST(test_only_an_own_stat_can_be_closed_and_an_old_cluster_says_so)
     rig_ask(bob, json_pack("{s:s, s:s}", "do", "close", "id", text_at(rig_last(bob), "id")), &error);
     assert_int_equal(error, WP_E_NOT_FOUND);
     page_tell("wp/v1/notices/overdue/bob", NULL, NULL);
-    static const int errors[] = {WP_E_NOT_FOUND, WP_E_FEATURE_LEVEL};
-    for (size_t i = 0; i < 2; i++) {
-        cluster.close_error = errors[i];
-        rig_act(ann, "close");
-        assert_string_equal(text_at(rig_last(ann), "closing.unsent"), "unavailable");
-        assert_null(at(rig_last(ann), "closed"));
-        assert_int_equal(overdue_count(ann), 1);
-    }
+    cluster.close_error = WP_E_NOT_FOUND;
+    rig_act(ann, "close");
+    assert_string_equal(text_at(rig_last(ann), "closing.unsent"), "unavailable");
+    assert_null(at(rig_last(ann), "closed"));
+    assert_int_equal(overdue_count(ann), 1);
 }
 
 TEST(test_a_stat_to_a_leaver_leaves_with_its_held_parts)
@@ -632,7 +629,7 @@ TEST(test_a_stat_waits_as_long_as_the_round_trip_needs_within_a_bound)
     assert_int_equal(wp_plan_wait_ms(WP_HELD_WAIT_MS, 60000), 1500);
 }
 
-TEST(test_a_list_of_roles_that_an_older_cluster_cannot_continue_is_partial)
+TEST(test_a_long_list_of_roles_can_be_continued)
 {
     Wp__DirectoryEntry role = WP__DIRECTORY_ENTRY__INIT;
     Wp__DirectoryEntry *roles[] = {&role};
@@ -642,14 +639,10 @@ TEST(test_a_list_of_roles_that_an_older_cluster_cannot_continue_is_partial)
     page.n_roles = 1;
     page.more = true;
     rig->directory = &page;
-    for (int level_4 = 0; level_4 < 2; level_4++) {
-        rig_run(rig);
-        ann->core->policy.is_level_4 = level_4;
-        json_t *reply = call(ann, json_pack("{s:s, s:s}", "do", "roles", "after", ""), WP_OK);
-        assert_int_equal(json_is_true(at(reply, "partial")), !level_4);
-        assert_string_equal(text_at(reply, "next"), level_4 ? "cardio" : "");
-        json_decref(reply);
-    }
+    json_t *reply = call(ann, json_pack("{s:s, s:s}", "do", "roles", "after", ""), WP_OK);
+    assert_false(json_is_true(at(reply, "partial")));
+    assert_string_equal(text_at(reply, "next"), "cardio");
+    json_decref(reply);
     rig->directory = NULL;
 }
 
@@ -682,12 +675,6 @@ TEST(test_only_stats_and_roles_cost_a_plan)
     rig_write(ann, "#" RIG_TEAM, "routine", "later");
     assert_int_equal(cluster.plans, 0);
     assert_string_equal(held(), "");
-    rig->feature_level = 2;
-    rig_kill(ann);
-    rig_run(rig);
-    rig_write(ann, "bob", "stat", "old cluster");
-    assert_int_equal(cluster.plans, 0);
-    assert_int_equal(cluster.accepted, 3);
 }
 
 TEST(test_each_message_asks_who_holds_the_role)
@@ -861,7 +848,7 @@ TEST(test_only_the_notice_of_ones_own_change_of_holder_is_quiet)
     assert_true(role_notice_rings("role-ended"));
 }
 
-/* Below feature level 4, the end of a shift travels in the routine lane. */
+/* A mailbox may still hold the end of a shift from below feature level 4, in the routine lane. */
 TEST(test_an_end_that_a_newer_notice_has_overtaken_is_not_shown)
 {
     const char *pairs[] = {"wp-id", "019b0000-0000-7000-8000-000000000001", "wp-accepted", "2000",

@@ -36,7 +36,7 @@ int __wrap_crypto_sign_detached(unsigned char *signature, unsigned long long *si
     return __real_crypto_sign_detached(signature, signature_size, text, size, key);
 }
 
-static void member_enrol(struct member *member, bool signs)
+static void member_enrol(struct member *member)
 {
     uint64_t cluster_id = ann->identity.link.cluster_id;
     struct wp_sign_key grant;
@@ -55,7 +55,7 @@ static void member_enrol(struct member *member, bool signs)
     assert_int_equal(
         wp_device_sign(&grant, cluster_id, member->name, "phone", &own, rig->now_ms, &bytes), WP_OK);
     chain.device = signed_take(&bytes, &rig->arena);
-    assert_int_equal(wp_prekey_make(&own, 1, rig->now_ms, signs ? 4 : 3, secret, &bytes), WP_OK);
+    assert_int_equal(wp_prekey_make(&own, 1, rig->now_ms, secret, &bytes), WP_OK);
     device.prekey = signed_take(&bytes, &rig->arena);
     device.chain = &chain;
     devices.person = true;
@@ -122,13 +122,12 @@ static int setup(void **state)
 {
     (void)state;
     rig = rig_create();
-    rig->feature_level = 4;
     rig->parts_max = parts_max;
     rig_add(rig, "ann", "tablet"); /* It gets a copy of each message. */
     ann = rig_add(rig, "ann", "phone");
     for (unsigned i = 0; i <= member_count; i++) {
         (void)snprintf(members[i].name, sizeof members[i].name, "m%04u", i);
-        member_enrol(&members[i], true);
+        member_enrol(&members[i]);
     }
     rig->answer = answer;
     rig->accept = part_count;
@@ -170,14 +169,6 @@ TEST(a_stat_with_held_parts_is_signed_once)
     team_write("stat");
     assert_int_equal(held_keys, 1);
     assert_int_equal(signatures, 1);
-}
-
-TEST(a_cover_of_release_0_3_0_costs_a_second_signature)
-{
-    member_enrol(&members[member_count], false);
-    team_write("stat");
-    assert_int_equal(held_keys, 1);
-    assert_int_equal(signatures, 2);
 }
 
 int main(int argc, char **argv)

@@ -102,7 +102,7 @@ TEST(an_acknowledgement_survives_outage_restart_and_deletion)
 TEST(a_refused_acknowledgement_is_shown)
 {
     agent_reconnect(bob);
-    rig->acknowledge_error = WP_E_FEATURE_LEVEL;
+    rig->acknowledge_error = WP_E_DENIED;
     assert_int_equal(act(bob, "acknowledge"), WP_OK);
     assert_string_equal(answer(bob, "unsent"), "refused");
     assert_int_equal(act(ann, "acknowledge"), WP_E_NOT_FOUND);
@@ -200,29 +200,6 @@ TEST(a_resend_names_the_first_id_and_both_are_acknowledged)
     assert_memory_not_equal(rig->acknowledged_id, id, sizeof id);
 }
 
-TEST(an_acknowledgement_is_retried_during_an_upgrade)
-{
-    agent_reconnect(bob);
-    rig->acknowledge_error = WP_E_FEATURE_LEVEL;
-    assert_int_equal(act(bob, "acknowledge"), WP_OK);
-    rig_kill(bob);
-    reminders_within(bob, 20);
-    rig->acknowledge_error = WP_OK;
-    reminders_within(bob, 20);
-    assert_int_equal(rig->acknowledged_count, 1);
-    assert_string_equal(answer(bob, "unsent"), "");
-}
-
-TEST(the_retries_end_if_no_upgrade_comes)
-{
-    agent_reconnect(bob);
-    rig->acknowledge_error = WP_E_FEATURE_LEVEL;
-    assert_int_equal(act(bob, "acknowledge"), WP_OK);
-    reminders_within(bob, WP_UPGRADE_RETRY_MS / 1000 + 10);
-    assert_false(wp_core_busy(bob->core));
-    assert_string_equal(answer(bob, "unsent"), "refused");
-}
-
 static const char *decline_unsent(struct rig_device *device)
 {
     const json_t *declined = json_object_get(rig_last(device), "declined_here");
@@ -257,31 +234,18 @@ TEST(a_decline_survives_a_restart_and_ends_the_ringing)
     assert_null(json_object_get(rig_last(bob), "declined_here"));
 }
 
-TEST(an_old_cluster_cannot_decline_and_the_stat_keeps_ringing)
+TEST(a_stat_keeps_ringing_if_its_decline_is_refused)
 {
-    static const int errors[] = {WP_E_NOT_FOUND, WP_E_FEATURE_LEVEL};
     agent_reconnect(bob);
-    for (size_t i = 0; i < sizeof errors / sizeof errors[0]; i++) {
-        rig->decline_error = errors[i];
-        assert_int_equal(act(bob, "decline"), WP_OK);
-        assert_string_equal(decline_unsent(bob), "unavailable");
-        assert_int_equal(reminders_within(bob, 40), 1);
-        assert_true(is_marked_stat(bob));
-    }
-    rig->decline_error = WP_OK;
-    reminders_within(bob, 10);
-    assert_int_equal(rig->declined_count, 1);
-    assert_string_equal(decline_unsent(bob), "");
-}
-
-TEST(an_offline_decline_is_not_promised_at_level_2)
-{
-    rig->feature_level = 2;
-    agent_reconnect(bob);
-    rig_down(bob);
+    rig->decline_error = WP_E_NOT_FOUND;
     assert_int_equal(act(bob, "decline"), WP_OK);
     assert_string_equal(decline_unsent(bob), "unavailable");
-    assert_int_equal(json_array_size(rig_listed(bob, "unacknowledged")), 1);
+    assert_int_equal(reminders_within(bob, 40), 1);
+    assert_true(is_marked_stat(bob));
+    rig->decline_error = WP_OK;
+    assert_int_equal(act(bob, "decline"), WP_OK);
+    assert_int_equal(rig->declined_count, 1);
+    assert_string_equal(decline_unsent(bob), "");
 }
 
 TEST(a_decline_is_shown_to_the_sender_and_on_other_devices)

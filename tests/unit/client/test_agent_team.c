@@ -170,16 +170,12 @@ static void a_user_who_has_just_enrolled_is_not_refused(void **state)
 static void a_stat_for_an_empty_team_leaves_if_the_cluster_escalates_it(void **state)
 {
     (void)state;
-    for (uint32_t level = 2; level <= 3; level++) {
-        struct rig *rig = team_rig();
-        rig->feature_level = level;
-        struct rig_device *ann = rig_add(rig, "ann", "phone");
-        rig_run(rig);
-        team_send(ann, "bed 4", "stat", false);
-        assert_string_equal(rig_chat(ann, "#" RIG_TEAM), level == 3 ? "sent bed 4" : "refused bed 4");
-        assert_int_equal(rig->accepted_count, level == 3);
-        rig_destroy(rig);
-    }
+    struct rig *rig = team_rig();
+    struct rig_device *ann = rig_add(rig, "ann", "phone");
+    team_send(ann, "bed 4", "stat", false);
+    assert_string_equal(rig_chat(ann, "#" RIG_TEAM), "sent bed 4");
+    assert_int_equal(rig->accepted_count, 1);
+    rig_destroy(rig);
 }
 
 static void a_team_of_integrations_gets_plain_copies_after_consent(void **state)

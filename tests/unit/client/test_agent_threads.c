@@ -498,17 +498,22 @@ TEST(a_quotation_comes_from_the_store_and_goes_with_a_recall)
     assert_true(json_is_true(at(event, "message.quote.recalled")));
 }
 
-/* Below feature level 4 no device says that it signs, so each may be an older one. */
-TEST_WITH(an_excerpt_for_older_devices_is_cut_off_and_reported, page_setup, page_teardown)
+TEST(the_excerpt_that_an_earlier_release_put_before_a_reply_is_cut_off)
 {
-    rig_write(ann, "bob", "routine", "wrong\npatient");
-    reply(bob, "wrong", "which?");
+    static const char excerpt[] = "> ann: wrong patient\n";
+    rig_write(ann, "bob", "routine", "wrong patient");
+    Wp__Reference quoted = WP__REFERENCE__INIT;
+    Wp__Thread thread = WP__THREAD__INIT;
+    Wp__Letter letter = WP__LETTER__INIT;
+    quoted.sender = wp_lend_text("ann");
+    quoted.id = wp_lend_bytes(cluster.id, WP_UUID_SIZE);
+    thread.quote = &quoted;
+    letter.thread = &thread;
+    letter.text = wp_binary(wp_text_slice("> ann: wrong patient\nwhich?"));
+    letter.quotation_size = strlen(excerpt);
+    agent_letter_send(bob, "ann", &letter);
     assert_string_equal(text_at(found(ann, "which?"), "text"), "which?");
-    act(ann, "recall", "wrong");
-    const json_t *recalled = at(
-        rig_ask(ann, json_pack("{s:s, s:s}", "do", "messages", "chat", "@bob"), NULL), "messages.0.recalled");
-    assert_true(json_is_true(at(recalled, "copies")));
-    assert_string_equal(text_at(recalled, "outcome"), "read");
+    assert_string_equal(text_at(found(ann, "which?"), "quote.text"), "wrong patient");
 }
 
 TEST(a_stat_that_a_device_passed_on_by_itself_is_not_called_read)

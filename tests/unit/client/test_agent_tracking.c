@@ -1,4 +1,4 @@
-/* At feature level 5: what a device reports about a page, and what it makes of the cluster's warnings. */
+/* What a device reports about a page without a home, and what it makes of the cluster's warnings. */
 #include "base/error.h"
 #include "client/core/pages/stat.h"
 #include "tests/support/test.h"
@@ -68,16 +68,7 @@ static void purpose_note(
     }
 }
 
-static void level_raise(void)
-{
-    rig->feature_level = 5;
-    for (unsigned i = 0; i < rig->count; i++) {
-        rig_down(&rig->devices[i]);
-        agent_reconnect(&rig->devices[i]);
-    }
-}
-
-static int setup_4(void **state)
+static int set_up(void **state)
 {
     setup(state);
     rig_answer = rig->answer;
@@ -86,13 +77,6 @@ static int setup_4(void **state)
     report_error = WP_OK;
     published = 0;
     memset(purposes, 0, sizeof purposes);
-    return 0;
-}
-
-static int setup_5(void **state)
-{
-    setup_4(state);
-    level_raise();
     return 0;
 }
 
@@ -150,30 +134,7 @@ static unsigned reminders_count(struct rig_device *device)
     return count;
 }
 
-static bool reports_pages(const struct rig_device *device)
-{
-    const Wp__Signed *item =
-        agent_unpack(&wp__signed__descriptor, wp_slice(device->prekey.data, device->prekey.size));
-    return ((const Wp__Prekey *)agent_unpack(&wp__prekey__descriptor, wp_binary_slice(item->body)))
-        ->reports_pages;
-}
-
-TEST_FIXTURE(setup_5, page_teardown);
-
-TEST_WITH(a_device_takes_part_once_the_cluster_is_at_level_5, setup_4, page_teardown)
-{
-    rig->accept = purpose_note;
-    page_to("bob", "urgent", "bed 2");
-    message_read(bob, "bed 2");
-    act(bob, "take", "bed 2");
-    forward(bob, "bed 2", "dan");
-    act(ann, "finish", "bed 2");
-    REPORTED("");
-    assert_string_equal(purposes, "");
-    assert_false(reports_pages(bob));
-    level_raise();
-    assert_true(reports_pages(bob));
-}
+TEST_FIXTURE(set_up, page_teardown);
 
 TEST(only_the_first_sending_of_a_page_is_awaited)
 {
@@ -237,7 +198,6 @@ TEST(a_read_mark_from_another_device_is_reported)
 {
     struct rig_device *desk = rig_add(rig, "bob", "desk");
     page_to("bob", "urgent", "bed 2");
-    desk->core->policy.is_level_5 = false; /* As in release 0.4.0. */
     message_read(desk, "bed 2");
     REPORTED("read @ann page;");
 }

@@ -108,24 +108,52 @@ static void *unpacked(const ProtobufCMessageDescriptor *type, struct wp_slice by
     return message;
 }
 
+/* The vectors must not change with each release, so their prekeys and tokens are those of release 0.4.0,
+ * which name neither a release nor a level. */
+static Wp__Signed *prekey_make(struct party *party, bool signs)
+{
+    const struct wp_device_keys *keys = &party->device.keys;
+    OK(wp_prekey_make(keys, PREKEY_ID, NOW_MS, party->prekeys.secret, &scratch));
+    const Wp__Prekey *made =
+        unpacked(&wp__prekey__descriptor, wp_binary_slice(signed_take(&scratch, &arena)->body));
+    Wp__Prekey prekey = WP__PREKEY__INIT;
+    prekey.id = made->id;
+    prekey.key = made->key;
+    prekey.created_ms = made->created_ms;
+    prekey.opens_held = true;
+    prekey.signs = signs;
+    OK(wp_signed_append(&keys->sign, WP_SIGNED_PREKEY, &prekey.base, &scratch));
+    return signed_take(&scratch, &arena);
+}
+
+static json_t *token_make(const struct device *device)
+{
+    enum wp_password_kind kind;
+    Wp__Token *token;
+    char text[WP_PASSWORD_SIZE_MAX];
+    OK(wp_token_write(&device->keys.sign, CLUSTER_ID, device->user, device->name, NOW_MS, WP_OK, &scratch));
+    OK(wp_password_read(scratch_take(), &arena, &kind, &token, NULL));
+    token->level = 0;
+    const struct wp_slice bytes = packed(&token->base);
+    return json_sprintf("t1.%s",
+        sodium_bin2base64(text, sizeof text, bytes.data, bytes.size, sodium_base64_VARIANT_URLSAFE_NO_PADDING));
+}
+
 static json_t *party_make(struct party *party, const char *user, bool signs)
 {
     struct device *device = &party->device;
     struct prekeys *prekeys = &party->prekeys;
     (void)snprintf(party->peer, sizeof party->peer, "%s/phone", user);
     device_make(device, &hospital, user, "phone");
-    OK(wp_prekey_make(&device->keys, PREKEY_ID, NOW_MS, signs ? 4 : 3, prekeys->secret, &scratch));
-    prekeys->prekey = signed_take(&scratch, &arena);
+    prekeys->prekey = prekey_make(party, signs);
     OK(wp_prekey_check(device->certificate, prekeys->prekey, &arena, &party->prekey));
     crypto_box_keypair(prekeys->one_time_public, prekeys->one_time_secret);
     wp__one_time_key__init(&prekeys->one_time);
     prekeys->one_time.id = ONE_TIME_ID;
     prekeys->one_time.key = wp_lend_bytes(prekeys->one_time_public, WP_KEY_SIZE);
-    OK(wp_token_write(&device->keys.sign, CLUSTER_ID, user, "phone", NOW_MS, WP_OK, &scratch));
-    struct wp_slice token = scratch_take();
-    return json_pack("{s:o, s:o, s:o, s:b, s:o, s:s%}", "sign_seed", key_hex(device->keys.sign.secret_key),
+    return json_pack("{s:o, s:o, s:o, s:b, s:o, s:o}", "sign_seed", key_hex(device->keys.sign.secret_key),
         "chain", hex(packed(&device->chain.base)), "prekey", hex(packed(&prekeys->prekey->base)), "signs",
-        signs, "one_time", hex(packed(&prekeys->one_time.base)), "token", token.data, token.size);
+        signs, "one_time", hex(packed(&prekeys->one_time.base)), "token", token_make(device));
 }
 
 /* Changes the names that the next steps use, and that the delivery will have. */
@@ -163,7 +191,6 @@ static void sign(struct message *message)
 static void body_make(struct message *message)
 {
     message->packed = packed(&message->letter.base);
-    message->bound.pads_finely = true;
     OK(wp_letter_seal_packed(&message->bound, message->packed, message->key, &scratch));
     message->body = scratch_take();
 }
@@ -231,10 +258,25 @@ static void seal_anonymously(struct message *message)
 static void seal_held(struct message *message, struct wp_held_sealer *sealer, const Wp__Prekey *prekey)
 {
     body_make(message);
-    sealer->body = message->body;
     OK(wp_held_seal(sealer, part_name(message), prekey, message->key, &scratch));
     message->part = scratch_take();
     message->held = !message->mailbox;
+}
+
+/* Earlier releases signed a held part if its writer or its reader was of release 0.3.0. */
+static void held_sign(struct message *message)
+{
+    uint8_t digest[32], signature[WP_SIGNATURE_SIZE];
+    Wp__SealedKey *part = unpacked(&wp__sealed_key__descriptor, message->part);
+    OK(wp_letter_bind(&message->bound, NULL, &scratch));
+    OK(wp_buffer_append(&scratch, part->held->ephemeral.data, WP_KEY_SIZE));
+    OK(wp_buffer_append(&scratch, message->body.data, message->body.size));
+    const struct wp_slice covered = scratch_take();
+    crypto_generichash(digest, sizeof digest, covered.data, covered.size, NULL, 0);
+    wp_signature_make(
+        &message->from->device.keys.sign, WP_SIGNED_HELD, wp_slice(digest, sizeof digest), signature);
+    part->held->signature = wp_lend_bytes(signature, sizeof signature);
+    message->part = packed(&part->base);
 }
 
 static json_t *add(json_t *list, const char *name, const struct message *message, const char *verdict)
@@ -342,7 +384,7 @@ static void held_add(json_t *list)
 {
     struct wp_held_sealer sealer;
     struct message message = draft(&ann, "%cardio", &cat, WP__LANE__STAT, "Arrest in bed 4.");
-    wp_held_begin(&ann.device.keys.sign, &message.bound, &sealer);
+    wp_held_begin(&message.bound, &sealer);
     message.letter.held_key = wp_lend_bytes(sealer.ephemeral, WP_KEY_SIZE);
     sign(&message);
     seal_held(&message, &sealer, cat.prekey);
@@ -353,19 +395,18 @@ static void held_add(json_t *list)
     add(list, "held_with_changed_text", &forged, "unreadable");
     message.to = &dan;
     seal_held(&message, &sealer, dan.prekey);
+    held_sign(&message);
     add(list, "held_for_0_3_0", &message, "signed");
 
     message.to = &bob;
-    wp_held_begin(&mal.device.keys.sign, &message.bound, &sealer);
+    wp_held_begin(&message.bound, &sealer);
     seal_held(&message, &sealer, bob.prekey);
     add(list, "held_with_foreign_ephemeral_key", &message, "unreadable");
 
-    /* Release 0.3.0 signs every held part, whatever the reader's prekey says. */
-    Wp__Prekey prekey = *cat.prekey;
-    prekey.signs = false;
     message = draft(&dan, "%cardio", &cat, WP__LANE__STAT, "Give 10 mg.");
-    wp_held_begin(&dan.device.keys.sign, &message.bound, &sealer);
-    seal_held(&message, &sealer, &prekey);
+    wp_held_begin(&message.bound, &sealer);
+    seal_held(&message, &sealer, cat.prekey);
+    held_sign(&message);
     add(list, "held_from_0_3_0", &message, "unsigned");
     message.letter.text = wp_binary(wp_text_slice("Give 90 mg."));
     body_make(&message);
@@ -501,10 +542,9 @@ static struct message mailbox_message_make(const struct wp_mailbox_pair *pair, s
     static struct message message; /* The sealer borrows its names. */
     Wp__Prekey prekey = WP__PREKEY__INIT;
     prekey.key = wp_lend_bytes(pair->public_key, WP_KEY_SIZE);
-    prekey.signs = true;
     message = draft(&ann, "bob", &bob, WP__LANE__URGENT, "Give 10 mg.");
     message.mailbox = pair;
-    wp_held_begin(&ann.device.keys.sign, &message.bound, sealer);
+    wp_held_begin(&message.bound, sealer);
     message.letter.held_key = wp_lend_bytes(sealer->ephemeral, WP_KEY_SIZE);
     sign(&message);
     seal_held(&message, sealer, &prekey);
@@ -659,7 +699,6 @@ static void reader_open(struct reader *reader, const json_t *vector)
         .store_key = store_key,
         .now_ms = NOW_MS};
     OK(wp_core_open(&config, &reader->core));
-    reader->core->policy.is_level_4 = true;
 }
 
 static void reader_close(struct reader *reader)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "client/device/kept_share.h"
+#include "proto/frame.h"
 #include "tests/support/test.h"
 #include "tests/unit/client/fake_host.h"
 
@@ -111,22 +112,18 @@ TEST(an_enrolment_killed_at_any_step_can_be_repeated)
 TEST(an_enrolment_without_prekeys_fails_and_can_be_resumed)
 {
     struct fake *fake = *state;
-    fake->cluster.policy.feature_level = 4;
     fake->cluster.upload_error = WP_E_UNAVAILABLE;
     assert_string_equal(enrol(fake, PIN), "unavailable");
     assert_false(is(fake, "enrolled"));
 
-    /* The first prekey is accepted, but not the one that says that this device signs. */
     fake->cluster.upload_error = WP_E_DENIED;
-    fake->cluster.uploads_max = 1;
     assert_string_equal(enrol(fake, PIN), "unavailable");
-    assert_int_equal(fake->cluster.uploads, 1);
     assert_false(is(fake, "enrolled"));
 
     fake->cluster.upload_error = WP_OK;
     fake_restart(fake, 0);
     assert_string_equal(enrol(fake, PIN), "");
-    assert_true(is(fake, "enrolled") && fake->cluster.uploads > 1);
+    assert_true(is(fake, "enrolled"));
 }
 
 TEST(the_pin_opens_offline_until_the_lease_ends)
@@ -515,4 +512,120 @@ TEST(an_unknown_or_held_device_keeps_its_store_and_keeps_trying)
         assert_true(is(fake, "online"));
         assert_null(json_object_get(fake->reply, "obstacle"));
     }
+}
+
+static const char *obstacle(struct fake *fake)
+{
+    assert_string_equal(ask(fake, "state"), "");
+    const char *slug = json_string_value(json_object_get(fake->reply, "obstacle"));
+    return slug ? slug : "";
+}
+
+/* An enrolled phone with one message in its outbox. */
+static struct fake *queued_start(void **state)
+{
+    struct fake *fake = *state;
+    assert_string_equal(enrol(fake, PIN), "");
+    assert_string_equal(
+        fake_ask(fake, json_pack("{s:s, s:s, s:s}", "do", "send", "to", "bob", "text", "bed 4")), "");
+    return fake;
+}
+
+static void assert_nothing_is_lost(struct fake *fake)
+{
+    assert_false(is(fake, "locked"));
+    assert_int_equal(json_integer_value(fake_state(fake, "waiting")), 1);
+    assert_string_equal(fake_ask(fake, json_pack("{s:s, s:s}", "do", "messages", "chat", "@bob")), "");
+    assert_int_equal(json_array_size(json_object_get(fake->reply, "messages")), 1);
+}
+
+TEST(a_device_names_its_level_and_its_release)
+{
+    struct fake *fake = *state;
+    assert_string_equal(enrol(fake, PIN), "");
+    assert_int_equal(fake->cluster.token_level, WP_FEATURE_LEVEL_MAX);
+    assert_string_equal(json_string_value(fake_state(fake, "release")), WP_VERSION);
+}
+
+TEST(a_device_that_is_too_old_keeps_its_store_and_keeps_trying)
+{
+    struct fake *fake = queued_start(state);
+    fake_refuse(fake, WP_E_VERSION);
+    fake_wait(fake, MINUTE_MS);
+    assert_string_equal(obstacle(fake), "version");
+    assert_false(is(fake, "online"));
+    assert_nothing_is_lost(fake);
+    const unsigned logins = fake->cluster.logins;
+    fake_wait(fake, MINUTE_MS);
+    assert_in_range(fake->cluster.logins - logins, 1, 20);
+
+    fake_restart(fake, 0);
+    assert_string_equal(unlock(fake, PIN), "");
+    fake_wait(fake, 1000);
+    assert_string_equal(obstacle(fake), "version");
+    assert_nothing_is_lost(fake);
+
+    fake->cluster.refusal = WP_OK;
+    fake_wait(fake, 11000);
+    assert_true(is(fake, "online"));
+    assert_string_equal(obstacle(fake), "");
+    assert_nothing_is_lost(fake);
+}
+
+TEST(a_device_that_is_too_old_to_fetch_its_share_says_so_and_loses_nothing)
+{
+    struct fake *fake = queued_start(state);
+    fake_refuse(fake, WP_E_VERSION);
+    fake_restart(fake, FAKE_LEASE_MS);
+    assert_string_equal(unlock(fake, PIN), "version");
+    assert_string_equal(obstacle(fake), "version");
+    fake->cluster.refusal = WP_OK;
+    assert_string_equal(unlock(fake, PIN), "");
+    assert_nothing_is_lost(fake);
+}
+
+TEST(an_enrolment_that_is_too_old_can_be_repeated)
+{
+    struct fake *fake = *state;
+    fake_refuse(fake, WP_E_VERSION);
+    assert_string_equal(enrol(fake, PIN), "version");
+    assert_string_equal(obstacle(fake), "version");
+    fake->cluster.refusal = WP_OK;
+    assert_string_equal(enrol(fake, PIN), "");
+    assert_string_equal(obstacle(fake), "");
+}
+
+TEST(a_device_leaves_a_cluster_below_the_floor_and_returns_when_its_level_has_risen)
+{
+    struct fake *fake = queued_start(state);
+    fake->cluster.policy.feature_level = WP_FEATURE_LEVEL_FLOOR - 1;
+    fake_refuse(fake, WP_OK);
+    for (unsigned i = 0; i < 3; i++) {
+        fake_wait(fake, MINUTE_MS);
+        assert_string_equal(obstacle(fake), "feature-level");
+        assert_false(is(fake, "online"));
+    }
+    assert_in_range(fake->cluster.logins, 3, 30);
+    assert_nothing_is_lost(fake);
+
+    fake->cluster.policy.feature_level = WP_FEATURE_LEVEL_FLOOR;
+    fake_wait(fake, MINUTE_MS);
+    assert_true(is(fake, "online"));
+    assert_string_equal(obstacle(fake), "");
+    assert_nothing_is_lost(fake);
+}
+
+TEST(an_enrolment_with_a_cluster_below_the_floor_can_be_finished_later)
+{
+    struct fake *fake = *state;
+    fake->cluster.policy.feature_level = WP_FEATURE_LEVEL_FLOOR - 1;
+    (void)enrol(fake, PIN);
+    fake_wait(fake, MINUTE_MS);
+    assert_string_equal(obstacle(fake), "feature-level");
+    fake->cluster.policy.feature_level = WP_FEATURE_LEVEL_FLOOR;
+    if (!is(fake, "enrolled")) {
+        assert_string_equal(enrol(fake, PIN), "");
+    }
+    fake_wait(fake, MINUTE_MS);
+    assert_true(is(fake, "online"));
 }

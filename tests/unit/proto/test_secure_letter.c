@@ -77,20 +77,20 @@ static void test_sizes(void **state)
 {
     struct fixture *f = *state;
     static const struct {
-        size_t text, fine, coarse; /* Releases 0.1.0 and 0.2.0 accept only the coarse size. */
+        size_t text, padded;
     } cases[] = {
-        {0, 256, 256},
-        {241, 256, 256}, /* with 8 bytes of time, 3 before the text and 4 of size: just so */
-        {242, 384, 1024},
-        {512, 640, 1024},
-        {1009, 1024, 1024},
-        {1010, 1280, 4096},
-        {4000, 4096, 4096},
-        {5000, 5120, 16384},
-        {20000, 20480, 65536},
-        {65536, 81920, 2 * 65536},
-        {200000, 229376, 4 * 65536},
-        {900000, 14 * 65536, 14 * 65536}, /* no step is larger, so the largest message stays the same */
+        {0, 256},
+        {241, 256}, /* with 8 bytes of time, 3 before the text and 4 of size: just so */
+        {242, 384},
+        {512, 640},
+        {1009, 1024},
+        {1010, 1280},
+        {4000, 4096},
+        {5000, 5120},
+        {20000, 20480},
+        {65536, 81920},
+        {200000, 229376},
+        {900000, 14 * 65536}, /* no step is larger, so the largest message stays the same */
     };
     uint8_t *text = calloc(1, 900000);
     assert_non_null(text);
@@ -99,12 +99,8 @@ static void test_sizes(void **state)
         Wp__Letter *letter;
         f->letter.text = (ProtobufCBinaryData){.len = cases[i].text, .data = text};
         f->letter.written_ms = cases[i].text ? 1ull << 42 : 0;
-        f->bound.pads_finely = false;
         seal(f);
-        assert_int_equal(f->body.size, cases[i].coarse + OVERHEAD);
-        f->bound.pads_finely = true;
-        seal(f);
-        assert_int_equal(f->body.size, cases[i].fine + OVERHEAD);
+        assert_int_equal(f->body.size, cases[i].padded + OVERHEAD);
         assert_int_equal(open_with(f, &f->bound, &letter), WP_OK);
         assert_int_equal(letter->text.len, cases[i].text);
         wp_arena_reset(&f->arena);
@@ -172,6 +168,7 @@ static void test_hostile_letters(void **state)
     assert_int_equal(open_plain(f, plain, 4), WP_OK);   /* with any amount of padding */
     assert_int_equal(open_plain(f, plain, 255), WP_OK);
     assert_int_equal(open_plain(f, plain, 768), WP_OK);
+    assert_int_equal(open_plain(f, plain, 1024), WP_OK); /* Earlier releases padded to a power of four. */
     assert_int_equal(open_plain(f, plain, 3), WP_E_UNREADABLE);
     plain[255] = 1; /* something in the padding */
     assert_int_equal(open_plain(f, plain, 256), WP_E_UNREADABLE);

@@ -10,6 +10,7 @@
 
 #include "base/error.h"
 #include "proto/crypto/signed.h"
+#include "proto/frame.h"
 #include "tests/support/secure_fixture.h"
 
 struct fixture {
@@ -54,6 +55,10 @@ static void test_token(void **state)
     assert_int_equal(password_read(f, wp_slice(f->text.data, f->text.size), &kind, &token, NULL), WP_OK);
     assert_int_equal(kind, WP_PASSWORD_TOKEN);
     assert_true(token->time_ms == NOW_MS);
+    assert_int_equal(wp_token_level(token), WP_FEATURE_LEVEL_MAX);
+    assert_int_equal(wp_token_check(token, key->public_key, CLUSTER_ID, "alice", "phone"), WP_OK);
+    token->level = 0; /* Release 0.6.0 neither writes nor verifies it. */
+    assert_int_equal(wp_token_level(token), WP_FEATURE_LEVEL_UNNAMED);
     assert_int_equal(wp_token_check(token, key->public_key, CLUSTER_ID, "alice", "phone"), WP_OK);
 
     static const struct {
