@@ -237,18 +237,21 @@ const struct admin_route admin_upgrade_routes[] = {
     return wp_reactor_leads_meta(reactor) ? WP_OK : WP_E_NOT_LEADER;
 }
 
-static void level_raise(struct wp_admin *admin, uint32_t before)
+/* Returns whether this router has raised the level. */
+static bool level_raise(struct wp_admin *admin, uint32_t before)
 {
     if (admin_call(admin, WP_META_GROUP, meta_leading_check, &before, sizeof before)) {
-        return;
+        return false;
     }
     struct wp_buffer body = WP_BUFFER_INIT;
     const struct wp_management_request request = {
         .method = "POST", .path = "/v1/cluster/upgrade", .actor = "auto_upgrade", .role = WP_OPERATOR_ADMIN};
-    if (wp_admin_handle(admin, &request, &body) == 200) {
+    bool is_raised = wp_admin_handle(admin, &request, &body) == 200;
+    if (is_raised) {
         wp_log(WP_LOG_INFO, "feature_level_raised", "from=%u to=%u", before, WP_FEATURE_LEVEL_MAX);
     }
     wp_buffer_free(&body);
+    return is_raised;
 }
 
 /* Raises the level if that is due, and returns whether it is overdue. The shards are asked only if they matter. */
@@ -260,10 +263,10 @@ static bool upgrade_advance(struct wp_admin *admin, const struct wp_overview *ov
     if (waits_only_for_time(&survey) && (is_due || wp_upgrade_is_overdue(&survey.servers, true))) {
         devices_survey(admin, overview, &survey);
     }
-    if (is_due && waits_only_for_time(&survey)) {
-        level_raise(admin, overview->feature_level);
-    }
     bool is_overdue = !survey.is_held && wp_upgrade_is_overdue(&survey.servers, survey.waited_count > 0);
+    if (is_due && waits_only_for_time(&survey) && level_raise(admin, overview->feature_level)) {
+        is_overdue = false;
+    }
     survey_fini(&survey);
     return is_overdue;
 }
