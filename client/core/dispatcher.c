@@ -243,6 +243,7 @@ void wp_core_event(struct wp_core *core, const struct wp_connection_event *event
         core->tidy_due_ms = core->time_known ? core->tidy_due_ms : 0;
         core->time_known = true;
         wp_outbox_redate(core);
+        wp_act_queue_redate(core);
         core->prekeys_due_ms = 0;
         core->own_due_ms = 0;
         core->restore_checked = false;

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/error.h"
@@ -10,6 +11,7 @@
 #include "client/core/outbox/outbox.h"
 #include "client/core/status/home_status.h"
 #include "client/core/status/link_status.h"
+#include "client/core/status/thread_status.h"
 
 /* A text that leaves as letters too is counted by the outbox. */
 static bool is_awaited(const Wp__HomeAct *queued)
@@ -66,6 +68,38 @@ void wp_act_queue_free(struct wp_core *core)
 {
     free(core->acts.pages);
     core->acts = (struct wp_acts){0};
+}
+
+/* A text that is dated ahead would stand below its answer. An act keeps no sample of the clocks, as the outbox
+ * does, so the present is the best time that is known. The floors keep the order of the queue. */
+static void texts_redate(struct wp_core *core, const Wp__HomeMessage *page)
+{
+    for (size_t i = 0; i < page->n_acts; i++) {
+        struct wp_row row;
+        Wp__HomeMessage *text;
+        const struct wp_arena outer = wp_scope_begin(core);
+        if (page->acts[i]->text != 0 && !page->acts[i]->was_offered &&
+            wp_message_get(core, page->acts[i]->text, &row, &text) == WP_OK &&
+            wp_message_order(text) >= (core->now_ms + WP_TIME_STEP_MS) * 1000) {
+            row.time_ms = text->time_ms = MIN(text->time_ms, core->now_ms);
+            text->floor_us = core->now_ms * 1000 + i;
+            wp_message_change_quietly(core, &row, text);
+        }
+        wp_scope_end(core, outer);
+    }
+}
+
+void wp_act_queue_redate(struct wp_core *core)
+{
+    WP_ASSERT(core->time_known);
+    for (uint32_t i = 0; i < core->acts.count && !core->failed; i++) {
+        struct wp_row row;
+        Wp__HomeMessage *page;
+        if (wp_message_get(core, core->acts.pages[i].key, &row, &page) == WP_OK) {
+            texts_redate(core, page);
+        }
+        wp_arena_reset(&core->arena);
+    }
 }
 
 /* A Take or Can't must not wait for a photo. */

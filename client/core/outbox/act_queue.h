@@ -12,6 +12,8 @@
 
 [[nodiscard]] int wp_act_queue_load(struct wp_core *core);
 void wp_act_queue_free(struct wp_core *core);
+/* Moves queued texts that are dated ahead of the cluster's time, which must be known, to the present. */
+void wp_act_queue_redate(struct wp_core *core);
 /* Keeps the list and core->acts in step with the page's acts. */
 void wp_act_queue_update(struct wp_core *core, int64_t key, const Wp__HomeMessage *page);
 
