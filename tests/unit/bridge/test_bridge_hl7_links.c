@@ -213,12 +213,10 @@ TEST(a_conditional_page_goes_to_the_earlier_recipient_or_nowhere)
         .link = {.key = wp_text_slice("F1"), .is_conditional = true}};
     assert_string_equal(inquired(asked, WP_OK, "{\"to\":\"%cardio\"}", "wp-to"), "%cardio");
     assert_string_equal(inquired(asked, WP_OK, "{}", "wp-to"), "not sent");
-    assert_string_equal(inquired(asked, WP_E_FEATURE_LEVEL, "", "wp-to"), "not sent");
-    assert_string_equal(inquired(asked, WP_E_NOT_FOUND, "", "wp-to"), "not sent");
     assert_string_equal(inquired(asked, WP_E_UNAVAILABLE, "", "wp-to"), "deferred");
 }
 
-TEST(the_former_alert_key_is_used_unless_it_is_known_to_have_no_page)
+TEST(the_former_alert_key_is_used_only_if_it_has_a_page)
 {
     const struct wp_bridge_page asked = {
         .alert_key = wp_text_slice("new"), .former_alert_key = wp_text_slice("old")};
@@ -226,6 +224,5 @@ TEST(the_former_alert_key_is_used_unless_it_is_known_to_have_no_page)
     wp_bridge_key_make(&asked.former_alert_key, 1, former);
     wp_bridge_key_make(&asked.alert_key, 1, present);
     assert_string_equal(inquired(asked, WP_OK, "{\"to\":\"@bob\"}", "wp-alert"), former);
-    assert_string_equal(inquired(asked, WP_E_FEATURE_LEVEL, "", "wp-alert"), former);
     assert_string_equal(inquired(asked, WP_OK, "{}", "wp-alert"), present);
 }

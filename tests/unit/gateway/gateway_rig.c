@@ -131,6 +131,7 @@ static void attach_take(struct rig_router *router, const Wp__Attach *attach)
     reply.cluster_epoch = router->cluster_epoch;
     reply.time_ms = router->leader_ms;
     reply.stamp_ms = attach->stamp_ms;
+    bool is_person = attach->secret.len > 3 && memcmp(attach->secret.data, "t1.", 3) == 0;
     router->attach_count++;
     if (attach->resume) {
         router->resume_count++;
@@ -141,7 +142,7 @@ static void attach_take(struct rig_router *router, const Wp__Attach *attach)
         for (size_t i = 0; i < attach->resume->n_acknowledged; i++) {
             router->resume_acknowledged += (uint32_t)attach->resume->acknowledged[i]->n_sequence;
         }
-    } else if (attach->secret.len != 6 || memcmp(attach->secret.data, "secret", 6) != 0) {
+    } else if (!is_person && (attach->secret.len != 6 || memcmp(attach->secret.data, "secret", 6) != 0)) {
         reply.error = reply.error ? reply.error : WP_E_AUTH;
     }
     if (reply.error == WP_OK) {
@@ -160,6 +161,7 @@ static void attach_take(struct rig_router *router, const Wp__Attach *attach)
         strcpy(row->device, attach->device);
         row->epoch = attach->resume ? attach->resume->epoch : ++router->next_epoch;
         reply.epoch = row->epoch;
+        reply.fingerprint_key = wp_lend_bytes(router->hash_key, is_person ? 0 : sizeof router->hash_key);
         reply.session_present = row->inbox;
         reply.inbox_subscribed = row->inbox;
     }
@@ -173,7 +175,6 @@ static void submit_answer(struct rig_router *router, uint64_t ticket, int error)
         reply.devices =
             (ProtobufCBinaryData){router->devices.size, (uint8_t *)(uintptr_t)router->devices.data};
         reply.team = (ProtobufCBinaryData){router->team.size, (uint8_t *)(uintptr_t)router->team.data};
-        reply.batches = router->team.size > 0;
     }
     reply.ticket = ticket;
     reply.error = error;
@@ -211,6 +212,7 @@ static void submit_take(struct rig_router *router, const Wp__Submit *submit)
     row->sealing = envelope->header->sealing;
     row->key_parts = envelope->n_key_parts;
     row->link_corrects = envelope->header->link_corrects;
+    row->refusal = envelope->header->refusal;
     row->team_epoch = envelope->header->team_epoch;
     bool plain = row->sealing == WP__SEALING__PLAIN && router->devices.size > 0;
     if (!router->silent) {
@@ -228,29 +230,37 @@ static void submit_take(struct rig_router *router, const Wp__Submit *submit)
     wp__envelope__free_unpacked(envelope, NULL);
 }
 
-/* Each question must come to the shard that knows. */
+/* Each question must come to the shard that knows. Nobody has a cover or a fallback. */
 static void ask_take(struct rig_router *router, const Wp__Ask *ask)
 {
     const char *subject = ask->user;
+    Wp__AskReply reply = WP__ASK_REPLY__INIT;
     Wp__DevicesAsk *devices = NULL;
+    Wp__PlanAsk *plan = NULL;
+    reply.ticket = ask->ticket;
+    if (strcmp(ask->method, "plan") == 0) {
+        plan = wp__plan_ask__unpack(NULL, ask->question.len, ask->question.data);
+        assert_non_null(plan);
+        subject = wp_address_parse(plan->address).name;
+    } else {
+        reply.error = router->ask_answer;
+        router->ask_answer = WP_OK;
+        router->ask_count++;
+    }
     if (strcmp(ask->method, "devices") == 0) {
         devices = wp__devices_ask__unpack(NULL, ask->question.len, ask->question.data);
         assert_non_null(devices);
         subject = devices->user;
+        reply.answer = wp_lend_bytes(router->devices.data, router->devices.size);
     }
     assert_int_equal(ask->shard, wp_shard_of(router->rig->router.hash_key, RIG_SHARDS, subject));
-    Wp__AskReply reply = WP__ASK_REPLY__INIT;
-    reply.ticket = ask->ticket;
-    reply.error = router->ask_answer;
-    reply.answer = ask->question;
-    router->ask_answer = WP_OK;
-    router->ask_count++;
-    if (!router->silent) {
+    if (router->echoes && !plan) {
+        reply.answer = ask->question;
+    }
+    if (!router->silent || plan) {
         router_send(router, WP_LINK_CONTROL, WP_FRAME_ASK_REPLY, &reply.base);
     }
-    if (devices) {
-        wp__devices_ask__free_unpacked(devices, NULL);
-    }
+    protobuf_c_message_free_unpacked(plan ? &plan->base : (ProtobufCMessage *)devices, NULL);
 }
 
 static void lease_take(struct rig_router *router, const Wp__Lease *lease)
@@ -596,6 +606,8 @@ struct rig *rig_create(const struct rig_options *options)
     keys_make(&rig->router.keys, "router");
     keys_make(&rig->other.keys, "other");
     rig->router.rig = rig->other.rig = rig;
+    rig->router.feature_level = options->feature_level ? options->feature_level : WP_FEATURE_LEVEL_MAX;
+    rig->other.feature_level = rig->router.feature_level;
     rig->router.name = "router-1";
     rig->other.name = "router-2";
     for (uint32_t i = 0; i < RIG_SHARDS; i++) {
@@ -821,5 +833,27 @@ struct rig_client *rig_client_attach(struct rig *rig, enum wp_mqtt_version versi
     rig_client_send(client, &connect);
     struct wp_mqtt_packet answer = rig_client_expect(client, WP_MQTT_CONNACK);
     assert_int_equal(answer.connack.code, 0);
+    return client;
+}
+
+struct rig_client *rig_person_connect(struct rig *rig, const char *username, uint32_t level)
+{
+    uint8_t signature[crypto_sign_BYTES] = {0}, packed[128];
+    char password[256] = "t1.";
+    Wp__Token token = WP__TOKEN__INIT;
+    token.signature = wp_lend_bytes(signature, sizeof signature);
+    token.level = level;
+    sodium_bin2base64(password + 3, sizeof password - 3, packed, wp__token__pack(&token, packed),
+        sodium_base64_VARIANT_URLSAFE_NO_PADDING);
+    struct rig_client *client = rig_client_open(rig, WP_EDGE_MQTT, WP_MQTT_5);
+    struct wp_mqtt_packet connect = rig_connect_packet(WP_MQTT_5, username, password);
+    rig_client_send(client, &connect);
+    return client;
+}
+
+struct rig_client *rig_person_attach(struct rig *rig, const char *username, uint32_t level)
+{
+    struct rig_client *client = rig_person_connect(rig, username, level);
+    assert_int_equal(rig_client_expect(client, WP_MQTT_CONNACK).connack.code, 0);
     return client;
 }

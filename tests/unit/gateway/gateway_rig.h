@@ -33,6 +33,7 @@ struct rig_submit {
     size_t key_parts;
     uint64_t team_epoch;
     bool link_corrects;
+    int refusal; /* It is only passed on. */
 };
 
 struct rig_attached {
@@ -49,7 +50,7 @@ struct rig_router {
     const char *name;
     uint64_t terms[RIG_SHARDS]; /* in which it leads; 0 = it does not */
     uint64_t roster;            /* version of the list of routers that it tells; 0 = it tells none */
-    uint32_t feature_level;     /* that its map names */
+    uint32_t feature_level;     /* that its map names; the highest at first */
     struct wp_slice team;       /* packed Team, which it names when it answers WP_E_NOT_SEALED */
     bool lists_other;           /* the other router stands in the list */
     bool no_lease;              /* lease requests are not answered */
@@ -85,7 +86,8 @@ struct rig_router {
     struct wp_slice devices; /* packed Devices: every recipient is a person with these; empty: none is */
     Wp__Lane team_lane;       /* of rig_deliver_many */
     Wp__KeyPart **team_parts; /* rig_deliver_many encrypts, with one of these for each session */
-    uint32_t ask_count;      /* questions; answered with themselves */
+    uint32_t ask_count;      /* questions, except for plans */
+    bool echoes;             /* they are answered with themselves */
     int ask_answer;          /* error for the next question */
     bool deliver;            /* accepted messages go to the recipient's attached devices */
     uint64_t tickets[RIG_LOG_MAX]; /* of the submits */
@@ -109,6 +111,7 @@ struct rig_options {
     struct wp_session_policy policy; /* zero fields get defaults */
     uint32_t connections_max, connections_per_address_max;
     bool tls; /* mqtts and wss too, with a certificate made on the spot */
+    uint32_t feature_level; /* 0: the highest */
     bool no_router;
     bool two; /* the other router is configured and running too */
 };
@@ -165,6 +168,10 @@ struct wp_mqtt_packet rig_subscribe_packet(uint16_t id, const char *filter, uint
 
 /* CONNECT and a good CONNACK. */
 struct rig_client *rig_client_attach(struct rig *rig, enum wp_mqtt_version version, const char *username);
+/* Sends the CONNECT of a person's client whose token names `level`. Release 0.6.0 names 0. */
+struct rig_client *rig_person_connect(struct rig *rig, const char *username, uint32_t level);
+/* The same, and a good CONNACK. */
+struct rig_client *rig_person_attach(struct rig *rig, const char *username, uint32_t level);
 /* Sends a Deliver of `body` to the attached device. Returns its position. */
 uint64_t rig_deliver(
     struct rig *rig, const char *user, Wp__Lane lane, const char *body, size_t body_size, bool dup);

@@ -60,7 +60,7 @@ static void tell(uint32_t member, uint32_t device_count)
 }
 
 /* To the first `count` members. */
-static void add(uint64_t publish, Wp__Lane lane, uint32_t count, const char *text, bool batches)
+static void add(uint64_t publish, Wp__Lane lane, uint32_t count, const char *text)
 {
     uint8_t id[WP_UUID_SIZE] = {(uint8_t)publish}, packed[256];
     char *members[MEMBERS_MAX];
@@ -81,7 +81,7 @@ static void add(uint64_t publish, Wp__Lane lane, uint32_t count, const char *tex
     envelope.body = wp_lend_bytes((const uint8_t *)text, strlen(text));
     assert_int_equal(
         wp_copy_queue_add(&queue, publish, wp_slice(packed, wp__envelope__pack(&envelope, packed)),
-            &(struct wp_copy_members){members, shards, count, 1, batches, false, TEAM_EPOCH}, 0),
+            &(struct wp_copy_members){members, shards, count, 1, false, TEAM_EPOCH}, 0),
         WP_OK);
 }
 
@@ -125,7 +125,7 @@ TEST(batches_are_bounded_and_share_one_encrypted_body)
     for (uint32_t i = 0; i < 131; i++) {
         tell(i, i == 130 ? 0 : 2);
     }
-    add(1, WP__LANE__ROUTINE, 131, "bed 4 calls", true);
+    add(1, WP__LANE__ROUTINE, 131, "bed 4 calls");
     const Wp__Envelope *first = expect(1, 128, 256);
     assert_null(memmem(taken.batch.envelope.data, taken.batch.envelope.size, "bed 4", 5));
     assert_memory_equal(expect(1, 2, 4)->body.data, first->body.data, first->body.len);
@@ -141,8 +141,8 @@ TEST(a_stale_member_comes_before_later_messages)
 {
     tell(0, 1);
     tell(1, 1);
-    add(1, WP__LANE__ROUTINE, 2, "first", true);
-    add(2, WP__LANE__ROUTINE, 2, "second", true);
+    add(1, WP__LANE__ROUTINE, 2, "first");
+    add(2, WP__LANE__ROUTINE, 2, "second");
     expect(1, 2, 2);
     struct wp_submit_batch first = taken.batch;
     expect(2, 2, 2);
@@ -154,8 +154,8 @@ TEST(a_stale_member_comes_before_later_messages)
 
 TEST(nothing_follows_a_batch_with_unknown_members)
 {
-    add(1, WP__LANE__ROUTINE, 1, "first", true);
-    add(2, WP__LANE__ROUTINE, 1, "second", true);
+    add(1, WP__LANE__ROUTINE, 1, "first");
+    add(2, WP__LANE__ROUTINE, 1, "second");
     for (uint32_t i = 0; i <= WP_SUBMIT_SEALINGS_MAX; i++) {
         assert_int_equal(expect(1, 1, 0)->header->sealing, WP__SEALING__GATEWAY);
         struct wp_submit_batch probe = taken.batch;
@@ -169,10 +169,10 @@ TEST(nothing_follows_a_batch_with_unknown_members)
 TEST(stat_does_not_wait_for_a_routine_probe)
 {
     tell(0, 1);
-    add(1, WP__LANE__ROUTINE, 2, "routine", true);
+    add(1, WP__LANE__ROUTINE, 2, "routine");
     expect(1, 2, 1);
     struct wp_submit_batch probe = taken.batch;
-    add(2, WP__LANE__STAT, 1, "stat", true);
+    add(2, WP__LANE__STAT, 1, "stat");
     expect(2, 1, 1);
     tell(1, 1);
     assert_int_equal(stale(probe, WP_E_STALE_DEVICES, 1), 1);
@@ -184,7 +184,7 @@ TEST(a_plain_batch_is_taken_by_nobody_if_it_names_a_person)
 {
     tell(0, 0);
     tell(1, 0);
-    add(1, WP__LANE__ROUTINE, 2, "text", true);
+    add(1, WP__LANE__ROUTINE, 2, "text");
     expect(1, 2, 0);
     tell(0, 1);
     assert_int_equal(stale(taken.batch, WP_E_NOT_SEALED, 0), 0);
@@ -199,13 +199,13 @@ TEST(keys_are_agreed_in_slices_and_stat_goes_first)
     }
     for (uint64_t hour = 0; hour < 2; hour++) { /* By the second, the agreed keys have expired. */
         turn.cluster_ms = NOW_MS + hour * HOUR_MS;
-        add(1, WP__LANE__ROUTINE, 70, "routine", true);
+        add(1, WP__LANE__ROUTINE, 70, "routine");
         for (int slice = 0; slice < 7; slice++) {
             work.agreements = 8;
             assert_false(take());
             assert_int_equal(work.agreements, 0);
         }
-        add(2, WP__LANE__STAT, 2, "stat", true);
+        add(2, WP__LANE__STAT, 2, "stat");
         work.agreements = 1;
         expect(2, 2, 2);
         work.agreements = 8;
@@ -220,21 +220,9 @@ TEST(what_is_not_text_is_refused_for_persons_only)
 {
     tell(0, 1);
     tell(1, 0);
-    add(1, WP__LANE__ROUTINE, 2, "\x01\x02\xff\x81", true);
+    add(1, WP__LANE__ROUTINE, 2, "\x01\x02\xff\x81");
     assert_true(take());
     assert_int_equal(taken.error, WP_E_NOT_TEXT);
     assert_int_equal(wp_copy_queue_settle(&queue, 1, 1, taken.batch.number), 1);
     assert_int_equal(expect(1, 1, 0)->header->sealing, WP__SEALING__PLAIN);
-}
-
-TEST(below_level_3_each_copy_is_single)
-{
-    uint64_t publish;
-    add(1, WP__LANE__ROUTINE, 3, "text", false);
-    assert_true(take());
-    assert_string_equal(taken.single->header->recipient, "m000");
-    assert_string_equal(taken.single->header->team, "icu");
-    assert_int_equal(wp_copy_queue_abandon(&queue, 1, 1, 0, &publish), 2);
-    assert_false(take());
-    assert_null(queue.first);
 }

@@ -141,7 +141,7 @@ static void test_a_refused_connect_says_the_word_and_the_time(void **state)
     } rows[] = {{WP_E_CLOCK, "clock", 0x87, 5}, {WP_E_AUTH, "bad-credentials", 0x86, 4},
         {WP_E_LOCKED, "locked", 0x8A, 5}, {WP_E_WIPED, "wiped", 0x8A, 5},
         {WP_E_LINK_USED, "link-used", 0x87, 5}, {WP_E_LINK_EXPIRED, "link-expired", 0x87, 5},
-        {WP_E_EXISTS, "exists", 0x87, 5}};
+        {WP_E_EXISTS, "exists", 0x87, 5}, {WP_E_VERSION, "version", 0x87, 5}};
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         connect_give(fixture, WP_MQTT_5, slice_of("t1.token"));
         attach_answer(fixture, rows[i].error, 1800000000123u);

@@ -66,12 +66,14 @@ static void disconnect(void)
     rig_client_close(&client);
 }
 
+/* A refused message that is passed on shows as "!". */
 static const char *submitted(void)
 {
     static char letters[64];
     memset(letters, 0, sizeof letters);
     for (uint32_t i = 0; i < rig->router.submit_count; i++) {
-        letters[i] = (char)rig->router.submits[i].body_first;
+        const struct rig_submit *submit = &rig->router.submits[i];
+        letters[i] = (char)(submit->refusal ? '!' : submit->body_first);
     }
     return letters;
 }
@@ -180,7 +182,7 @@ TEST(what_follows_a_refusal_in_3_1_1_is_left_to_a_sender_that_is_still_there)
     publishes_add("a");
     write_all();
     drain_await();
-    assert_string_equal(submitted(), "");
+    assert_string_equal(submitted(), "!");
     rig_client_close(&client);
 
     client = rig_client_attach(rig, WP_MQTT_311, "lab/other");
@@ -188,7 +190,7 @@ TEST(what_follows_a_refusal_in_3_1_1_is_left_to_a_sender_that_is_still_there)
     publishes_add("b");
     disconnect();
     drain_await();
-    assert_string_equal(submitted(), "b");
+    assert_string_equal(submitted(), "!!b");
 }
 
 TEST(the_next_connection_attaches_after_the_earlier_one_has_finished)
@@ -253,9 +255,6 @@ TEST(the_fallback_hears_of_a_failure_unless_the_sender_will_retry)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         rig_destroy(&rig);
         set_up(NULL);
-        rig->router.feature_level = 5;
-        rig_map_send(&rig->router);
-        RIG_UNTIL(rig, wp_routing_level(rig->gateway->routing) == 5);
         client = rig_client_open(rig, WP_EDGE_MQTT, WP_MQTT_5);
         struct wp_mqtt_packet packet = rig_connect_packet(WP_MQTT_5, "lab/script", "secret");
         packet.connect.clean_start = true;

@@ -34,7 +34,8 @@ static void test_questions_go_to_who_knows(void **state)
     (void)state;
     static const char *const users[] = {"berta", "cyd", "dora", "emil", "anna"};
     struct rig *rig = rig_create(&(struct rig_options){0});
-    struct rig_client *anna = rig_client_attach(rig, WP_MQTT_5, "anna/phone");
+    struct rig_client *anna = rig_person_attach(rig, "anna/phone", WP_FEATURE_LEVEL_MAX);
+    rig->router.echoes = true;
     uint8_t packed[100];
     size_t size;
     for (uint16_t i = 0; i < 5; i++) { /* the rig checks the shard */
@@ -107,7 +108,8 @@ static void test_questions_survive_a_router_restart(void **state)
 {
     (void)state;
     struct rig *rig = rig_create(&(struct rig_options){0});
-    struct rig_client *anna = rig_client_attach(rig, WP_MQTT_5, "anna/phone");
+    struct rig_client *anna = rig_person_attach(rig, "anna/phone", WP_FEATURE_LEVEL_MAX);
+    rig->router.echoes = true;
     uint8_t packed[100];
     size_t size;
     rig->router.ask_answer = WP_E_UNAVAILABLE;

@@ -15,9 +15,9 @@
 #define ASKS_MAX 64U
 #define OWNER 7U
 
-/* The role's chain is Cat, then Old, whose device is of release 0.2.0. Bob and Cat cover for each other. */
-enum { BOB, CAT, OLD, PEOPLE };
-static const char *const names[PEOPLE] = {"bob", "cat", "old"};
+/* The role's chain is Cat, then Dan, whose device has no prekey. Bob and Cat cover for each other. */
+enum { BOB, CAT, DAN, PEOPLE };
+static const char *const names[PEOPLE] = {"bob", "cat", "dan"};
 
 static struct {
     struct wp_sealing *sealing;
@@ -63,11 +63,10 @@ static void devices_pack(const char *user, struct wp_buffer *out)
 {
     Wp__Devices devices = WP__DEVICES__INIT;
     Wp__DeviceKeys keys = WP__DEVICE_KEYS__INIT, *list = &keys;
-    Wp__Signed unmarked = WP__SIGNED__INIT;
     for (int i = 0; i < PEOPLE; i++) {
         if (is(user, names[i])) {
             keys.chain = &fixture.devices[i].chain;
-            keys.prekey = i == OLD ? &unmarked : fixture.prekeys.prekey;
+            keys.prekey = i == DAN ? NULL : fixture.prekeys.prekey;
             keys.locked = is(fixture.locked, user);
             devices.person = true;
             devices.devices = &list;
@@ -82,7 +81,7 @@ static void plan_pack(bool step, char *address, struct wp_buffer *out)
 {
     Wp__Plan plan = WP__PLAN__INIT;
     char *holder = wp_lend_text("bob");
-    char *next[] = {wp_lend_text("cat"), wp_lend_text("old")};
+    char *next[] = {wp_lend_text("cat"), wp_lend_text("dan")};
     plan.people = step ? &address : &holder;
     plan.n_people = step || address[0] == '%';
     plan.next = next;
@@ -95,7 +94,7 @@ static void reroute_pack(struct wp_buffer *out)
 {
     Wp__Plan plan = WP__PLAN__INIT;
     plan.fallback = wp_lend_text(fixture.fallback);
-    plan.last_resort = wp_lend_text("old");
+    plan.last_resort = wp_lend_text("dan");
     assert_int_equal(wp_message_append(&plan.base, out), WP_OK);
 }
 
@@ -163,8 +162,7 @@ static Wp__Envelope *sealed(void)
     struct wp_buffer packed = WP_BUFFER_INIT;
     struct wp_submit_list list;
     ProtobufCMessage *envelope;
-    assert_int_equal(
-        wp_sealing_seal_envelope(fixture.sealing, &fixture.envelope, false, &packed, &list), WP_OK);
+    assert_int_equal(wp_sealing_seal_envelope(fixture.sealing, &fixture.envelope, &packed, &list), WP_OK);
     assert_null(memmem(packed.data, packed.size, "K 6.8", 5));
     assert_int_equal(wp_schema_decode(&wp__envelope__descriptor, wp_slice(packed.data, packed.size),
                          &fixture.arena, &envelope),
@@ -204,6 +202,7 @@ static int setup(void **state)
     assert_true(sodium_init() >= 0);
     memset(&fixture, 0, sizeof fixture);
     fixture.now_ms = 1000000;
+    fixture.fallback = "";
     wp_arena_init(&fixture.arena, 1U << 22);
     hospital_make(&fixture.hospital);
     for (int i = 0; i < PEOPLE; i++) {
@@ -229,7 +228,7 @@ static int teardown(void **state)
 
 TEST_FIXTURE(setup, teardown);
 
-TEST(test_a_role_gets_only_held_parts_for_devices_that_open_them)
+TEST(test_a_role_gets_only_held_parts_for_devices_with_a_prekey)
 {
     assert_true(hold("%cardio", WP__LANE__ROUTINE));
     assert_string_equal(run(), "1");
@@ -260,18 +259,26 @@ TEST(test_a_stat_to_a_person_is_held_for_the_covers_once)
     assert_null(sealed()->held);
 }
 
+/* Only the fallback, which every message needs, is kept fresh meanwhile. */
+static void pass_with_routine_traffic(uint64_t ms)
+{
+    fixture.now_ms += ms;
+    assert_true(hold("bob", WP__LANE__ROUTINE));
+    run();
+}
+
 TEST(test_a_stat_renews_a_recent_plan_without_waiting)
 {
     assert_true(hold("bob", WP__LANE__STAT));
     assert_string_equal(run(), "1");
-    fixture.now_ms += WP_PLAN_GRACE_MS;
+    pass_with_routine_traffic(WP_PLAN_GRACE_MS - 1);
     fixture.locked = "cat";
     assert_false(hold("bob", WP__LANE__STAT));
     assert_opens(sealed(), 0, CAT, "bob");
     assert_string_equal(run(), "");
     assert_false(hold("bob", WP__LANE__STAT));
     assert_null(sealed()->held);
-    fixture.now_ms += 2ULL * WP_PLAN_GRACE_MS;
+    pass_with_routine_traffic(2ULL * WP_PLAN_GRACE_MS);
     assert_true(hold("bob", WP__LANE__STAT));
 }
 
@@ -314,7 +321,7 @@ TEST(test_a_silent_shard_costs_one_short_wait_and_no_order)
     assert_true(hold("bob", WP__LANE__STAT));
     assert_string_equal(run(), "");
     assert_true(hold("bob", WP__LANE__ROUTINE));
-    assert_false(hold("old", WP__LANE__ROUTINE));
+    assert_false(hold("dan", WP__LANE__ROUTINE));
     fixture.now_ms += WP_PLANNING_WAIT_MS;
     assert_string_equal(run(), "12");
     assert_false(hold("bob", WP__LANE__STAT));
@@ -322,7 +329,7 @@ TEST(test_a_silent_shard_costs_one_short_wait_and_no_order)
 
 TEST(test_a_stat_passes_a_routine_message_that_waits_longer)
 {
-    fixture.silent = "old";
+    fixture.silent = "dan";
     assert_true(hold("%cardio", WP__LANE__ROUTINE));
     assert_true(hold("%cardio", WP__LANE__STAT));
     assert_string_equal(run(), "");
@@ -375,11 +382,10 @@ TEST(test_only_a_device_with_a_part_is_given_the_released_text)
     assert_string_equal(given->key_parts[0]->device, "cat/phone");
 }
 
-/* Feature level 4, after Bob's shard has named his devices. Cat is the fallback. */
+/* Bob's shard has named his devices. Cat is the fallback. */
 static void reroute_begin(void)
 {
     struct wp_buffer packed = WP_BUFFER_INIT;
-    wp_sealing_level_set(fixture.sealing, 4);
     fixture.fallback = "cat";
     devices_pack("bob", &packed);
     wp_sealing_planned_told(fixture.sealing, "bob", wp_slice(packed.data, packed.size));
@@ -404,14 +410,13 @@ TEST(test_a_routine_message_to_a_person_is_held_for_the_fallback)
     assert_null(sealed()->held);
 }
 
-TEST(test_a_letter_tells_of_its_alert_key_only_from_level_5)
+TEST(test_a_letter_says_whether_it_has_an_alert_key)
 {
     reroute_begin();
     assert_true(hold("bob", WP__LANE__ROUTINE));
     run();
-    fixture.header.alert = wp_lend_bytes("0123456789abcdef", 16);
     assert_false(assert_opens(sealed(), 0, CAT, "bob")->has_alert_key);
-    wp_sealing_level_set(fixture.sealing, 5);
+    fixture.header.alert = wp_lend_bytes("0123456789abcdef", 16);
     assert_true(assert_opens(sealed(), 0, CAT, "bob")->has_alert_key);
 }
 
@@ -479,7 +484,7 @@ TEST(test_the_earlier_chain_is_followed_past_the_later_addressee)
     devices_pack("cat", &packed);
     wp_sealing_planned_told(fixture.sealing, "cat", wp_slice(packed.data, packed.size));
     wp_buffer_free(&packed);
-    fixture.earlier = wp_lend_text("old"); /* Cat covers for Old, and Bob for Cat. */
+    fixture.earlier = wp_lend_text("dan"); /* Cat covers for Dan, and Bob for Cat. */
     assert_true(hold("cat", WP__LANE__ROUTINE));
     assert_string_equal(run(), "1");
     assert_opens(sealed(), 0, BOB, "cat");

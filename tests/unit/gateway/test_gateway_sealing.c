@@ -112,7 +112,7 @@ static int seal(struct fixture *fixture)
     struct wp_submit_list list;
     fixture->sealed.size = 0;
     return wp_sealing_seal(
-        fixture->sealing, wp_slice(fixture->plain.data, fixture->plain.size), false, &fixture->sealed, &list);
+        fixture->sealing, wp_slice(fixture->plain.data, fixture->plain.size), &fixture->sealed, &list);
 }
 
 /* As the device `number` opens it; NULL: it cannot. */

@@ -95,6 +95,19 @@ static void give(struct fixture *fixture, const struct wp_mqtt_packet *packet)
     give_bytes(fixture, fixture->in.data, fixture->in.size);
 }
 
+/* If the session asks for the PUBLISH to be passed on first, the gateway declines. */
+static void give_refused(struct fixture *fixture, const struct wp_mqtt_packet *packet)
+{
+    const struct wp_session_effect *effect = &fixture->effect;
+    give(fixture, packet);
+    if (effect->kind != WP_SESSION_NOTHING) {
+        assert_int_equal(effect->kind, WP_SESSION_SUBMIT);
+        assert_int_not_equal(effect->submit.refusal, WP_OK);
+        wp_session_refuse(&fixture->session, &fixture->turn, effect->submit.publish, effect->submit.refusal,
+            effect->submit.detail);
+    }
+}
+
 /* The next packet for the device; type 0 when there is none. */
 static struct wp_mqtt_packet take(struct fixture *fixture)
 {
@@ -167,6 +180,7 @@ static void attached(struct fixture *fixture, int error, bool present)
     reply.session_present = present;
     reply.inbox_subscribed = present;
     wp_session_attached(&fixture->session, &fixture->turn, &reply);
+    fixture->session.passes_on = error == WP_OK; /* as the gateway does for an integration */
 }
 
 static void go_live(struct fixture *fixture, enum wp_mqtt_version version)
@@ -589,36 +603,23 @@ static void test_refused_here(void **state)
     static const struct {
         const char *topic;
         size_t body_size;
-        const char *name, *value; /* a user property */
         uint8_t code;
         const char *error;
     } rows[] = {
-        {"wp/v1/to/", 5, NULL, NULL, 0x90, "unknown-recipient"},
-        {"wp/v1/to/Berta", 5, NULL, NULL, 0x90, "unknown-recipient"},
-        {"wp/v1/to/berta/now", 5, NULL, NULL, 0x90, "unknown-recipient"},
-        {"wp/v1/to/berta/stat", 5, "wp-priority", "routine", 0x99, "invalid"},
-        {"wp/v1/read/ann", 5, NULL, NULL, 0x90, "unknown-recipient"},
-        {"wp/v1/reply/x", 5, NULL, NULL, 0x90, "unknown-recipient"},
-        {"wp/v2/to/berta", 5, NULL, NULL, 0x90, "unknown-recipient"},
-        {"SYS/x", 5, NULL, NULL, 0x90, "unknown-recipient"},
-        {"wp/v1/inbox/stat/anna", 5, NULL, NULL, 0x90, "unknown-recipient"},
-        {"wp/v1/to/berta", 1001, NULL, NULL, 0x99, "body-too-large"},
-        {"wp/v1/to/berta", 5, "wp-id", "not a uuid", 0x99, "invalid"},
-        {"wp/v1/to/berta", 5, "wp-id", "f47ac10b-58cc-4372-a567-0e02b2c3d479", 0x99,
-            "invalid"}, /* version 4 */
-        {"wp/v1/to/berta", 5, "wp-priority", "now", 0x99, "invalid"},
+        {"wp/v1/to/", 5, 0x90, "unknown-recipient"},
+        {"wp/v1/to/ber ta", 5, 0x90, "unknown-recipient"},
+        {"wp/v1/read/ann", 5, 0x90, "unknown-recipient"},
+        {"wp/v1/reply/x", 5, 0x90, "unknown-recipient"},
+        {"wp/v2/to/berta", 5, 0x90, "unknown-recipient"},
+        {"SYS/x", 5, 0x90, "unknown-recipient"},
+        {"wp/v1/inbox/stat/anna", 5, 0x90, "unknown-recipient"},
+        {"wp/v1/to/berta", 1001, 0x99, "body-too-large"},
     };
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         go_live(fixture, WP_MQTT_5);
         struct wp_mqtt_packet packet = publish_packet(3, rows[i].topic);
         packet.publish.payload = wp_slice(big, rows[i].body_size);
-        struct wp_mqtt_user_property row;
-        if (rows[i].name) {
-            row = (struct wp_mqtt_user_property){slice_of(rows[i].name), slice_of(rows[i].value)};
-            with_user(&packet, &row, 1);
-        }
-        give(fixture, &packet);
-        assert_int_equal(fixture->effect.kind, WP_SESSION_NOTHING);
+        give_refused(fixture, &packet);
         struct wp_mqtt_packet answer = expect(fixture, WP_MQTT_PUBACK);
         assert_int_equal(answer.ack.id, 3);
         assert_int_equal(answer.ack.code, rows[i].code);
@@ -687,7 +688,7 @@ static void test_refusal_without_words(void **state)
         attached(fixture, WP_OK, false);
         (void)expect(fixture, WP_MQTT_CONNACK);
         packet = publish_packet(3, "wp/v1/no");
-        give(fixture, &packet);
+        give_refused(fixture, &packet);
         assert_int_equal(
             fixture->out.data[1] <= 4, 1); /* identifier, code and at most an empty property length */
         struct wp_mqtt_packet answer = expect(fixture, WP_MQTT_PUBACK);
@@ -705,7 +706,7 @@ static void test_acks_leave_in_order(void **state)
         give(fixture, &packet);
     }
     packet = publish_packet(13, "no/such/topic"); /* refused here, but behind the others */
-    give(fixture, &packet);
+    give_refused(fixture, &packet);
     expect_nothing(fixture);
     wp_session_submitted(&fixture->session, &fixture->turn, 3, WP_OK, 1);
     wp_session_submitted(&fixture->session, &fixture->turn, 2, WP_E_MAILBOX_FULL, 1);
@@ -731,7 +732,7 @@ static void test_refusal_ends_a_311_connection_after_the_good_acks(void **state)
     struct wp_mqtt_packet packet = publish_packet(1, "wp/v1/to/berta");
     give(fixture, &packet);
     packet = publish_packet(2, "no/such/topic");
-    give(fixture, &packet);
+    give_refused(fixture, &packet);
     assert_int_equal(fixture->session.state, WP_SESSION_LIVE);
     wp_session_submitted(&fixture->session, &fixture->turn, 1, WP_OK, 1);
     assert_int_equal(expect(fixture, WP_MQTT_PUBACK).ack.id, 1);
@@ -766,9 +767,10 @@ static void test_publishes_that_end_the_connection(void **state)
                 packet.properties.topic_alias = 1;
                 packet.properties.present = 1u << WP_MQTT_P_TOPIC_ALIAS;
             }
-            give(fixture, &packet);
+            /* Only a person's client is held to QoS 1 without RETAIN. */
+            fixture->session.passes_on = rows[i].kind >= ALIAS;
+            give_refused(fixture, &packet);
             assert_int_equal(fixture->session.state, WP_SESSION_CLOSED);
-            assert_int_equal(fixture->effect.kind, WP_SESSION_NOTHING);
             if (version == WP_MQTT_5) {
                 struct wp_mqtt_packet answer = expect(fixture, WP_MQTT_DISCONNECT);
                 assert_int_equal(answer.disconnect.code, rows[i].code);
@@ -850,6 +852,19 @@ static void test_rate_limit(void **state)
     assert_false(wp_session_blocked(&fixture->session));
 }
 
+/* Returns whether the PUBACK warns that a part of the PUBLISH was not understood. */
+static bool accepted_with_warning(struct fixture *fixture, const struct wp_mqtt_packet *packet)
+{
+    give(fixture, packet);
+    assert_int_equal(fixture->effect.kind, WP_SESSION_SUBMIT);
+    assert_int_equal(fixture->effect.submit.refusal, WP_OK);
+    assert_true(fixture->effect.submit.envelope->header->n_properties <= 16);
+    wp_session_submitted(&fixture->session, &fixture->turn, fixture->effect.submit.publish, WP_OK, 1);
+    struct wp_mqtt_packet answer = expect(fixture, WP_MQTT_PUBACK);
+    assert_int_equal(answer.ack.code, 0);
+    return property(&answer, "wp-warning") != NULL;
+}
+
 static void test_properties_over_the_bounds(void **state)
 {
     struct fixture *fixture = *state;
@@ -860,25 +875,15 @@ static void test_properties_over_the_bounds(void **state)
     go_live(fixture, WP_MQTT_5);
     struct wp_mqtt_packet packet = publish_packet(1, "wp/v1/to/berta");
     with_user(&packet, rows, 16);
-    give(fixture, &packet);
-    assert_int_equal(fixture->effect.kind, WP_SESSION_SUBMIT);
-    wp_session_submitted(&fixture->session, &fixture->turn, 1, WP_OK, 1);
-    (void)expect(fixture, WP_MQTT_PUBACK);
+    assert_false(accepted_with_warning(fixture, &packet));
     with_user(&packet, rows, 17);
-    give(fixture, &packet);
-    assert_int_equal(expect(fixture, WP_MQTT_PUBACK).ack.code, 0x99);
-    packet = publish_packet(2, "wp/v1/to/berta");
+    assert_true(accepted_with_warning(fixture, &packet));
     packet.properties.response_topic = slice_of("wp/v1/x");
     packet.properties.present = 1u << WP_MQTT_P_RESPONSE_TOPIC;
-    give(fixture, &packet);
-    assert_int_equal(expect(fixture, WP_MQTT_PUBACK).ack.code, 0x99);
-    packet = publish_packet(2, "wp/v1/to/berta");
-    packet.properties.message_expiry = 0;
-    packet.properties.present = 1u << WP_MQTT_P_MESSAGE_EXPIRY;
-    give(fixture, &packet);
-    struct wp_mqtt_packet answer = expect(fixture, WP_MQTT_PUBACK);
-    assert_int_equal(answer.ack.code, 0x83);
-    assert_string_equal(property(&answer, "wp-error"), "expired");
+    packet.properties.user_count = 0;
+    assert_true(accepted_with_warning(fixture, &packet));
+    packet.properties.present = 1u << WP_MQTT_P_MESSAGE_EXPIRY; /* of 0 */
+    assert_true(accepted_with_warning(fixture, &packet));
 }
 
 /* --- SUBSCRIBE
@@ -1259,6 +1264,7 @@ static void test_packets_that_end_the_connection(void **state)
         {empty_subscribe, 5, 0x81, 0x82}, {bad_utf8, 10, 0x81, 0x81}};
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         go_live(fixture, WP_MQTT_5);
+        fixture->session.passes_on = rows[i].bytes != pubrel; /* An integration may use QoS 2. */
         give_bytes(fixture, rows[i].bytes, rows[i].size);
         assert_int_equal(fixture->session.state, WP_SESSION_CLOSED);
         struct wp_mqtt_packet answer = expect(fixture, WP_MQTT_DISCONNECT);
@@ -1314,7 +1320,6 @@ static void test_a_refusal_waits_until_its_message_is_passed_on(void **state)
 {
     struct fixture *fixture = *state;
     go_live(fixture, WP_MQTT_5);
-    fixture->session.passes_on = true;
     struct wp_mqtt_packet packet = publish_packet(1, "wp/v1/role/Dr Kim/stat");
     give(fixture, &packet);
     const struct wp_session_effect *effect = &fixture->effect;
@@ -1347,7 +1352,6 @@ static void test_a_malformed_topic_keeps_its_text_only_for_a_name_that_a_shard_c
     struct fixture *fixture = *state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         go_live(fixture, WP_MQTT_5);
-        fixture->session.passes_on = true;
         struct wp_mqtt_packet packet = publish_packet(1, rows[i].topic);
         give(fixture, &packet);
         assert_int_equal(fixture->effect.kind, WP_SESSION_SUBMIT);
@@ -1398,13 +1402,14 @@ static void test_a_readable_page_is_delivered_with_a_warning(void **state)
         const char *topic, *name, *value;
         Wp__Lane lane;
     } rows[] = {{"wp/v1/to/bob/high", "a", "b", WP__LANE__URGENT},
+        {"wp/v1/to/Bob", "a", "b", WP__LANE__ROUTINE},
         {"wp/v1/to/bob", "WP-Priority", "1", WP__LANE__URGENT},
         {"wp/v1/to/bob/stat", "wp-priority", "routine", WP__LANE__STAT},
         {"wp/v1/to/bob", "wp-id", "17", WP__LANE__ROUTINE},
+        {"wp/v1/to/bob", "wp-id", "f47ac10b-58cc-4372-a567-0e02b2c3d479", WP__LANE__ROUTINE}, /* version 4 */
         {"wp/v1/page/stat", "wp-context", "", WP__LANE__STAT}};
     struct fixture *fixture = *state;
     go_live(fixture, WP_MQTT_5);
-    fixture->session.passes_on = true;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct wp_mqtt_packet packet = publish_packet(1, rows[i].topic);
         struct wp_mqtt_user_property row = {slice_of(rows[i].name), slice_of(rows[i].value)};
@@ -1428,7 +1433,6 @@ static void test_a_brokers_status_is_no_page_and_its_retained_cancel_ends_none(v
     give(fixture, &connect);
     attached(fixture, WP_OK, false);
     assert_int_equal(expect(fixture, WP_MQTT_CONNACK).connack.code, 0);
-    fixture->session.passes_on = true;
     struct wp_mqtt_user_property key = {slice_of("wp-alert"), slice_of("k")};
     static const char *const topics[] = {"wp/v1/cancel", "$SYS/broker/state", "plant/state"};
     for (size_t i = 0; i < 3; i++) {
@@ -1447,7 +1451,6 @@ static void test_qos_0_is_pipelined_and_an_outage_is_counted(void **state)
 {
     struct fixture *fixture = *state;
     go_live(fixture, WP_MQTT_311);
-    fixture->session.passes_on = true;
     struct wp_mqtt_packet packet = publish_packet(0, "wp/v1/to/bob");
     packet.publish.qos = 0;
     static const int outcomes[] = {WP_OK, WP_E_UNKNOWN_RECIPIENT, WP_E_UNAVAILABLE};
@@ -1488,7 +1491,6 @@ static void test_an_outage_is_not_acknowledged_to_a_sender_that_only_resends(voi
         give(fixture, &packet);
         attached(fixture, WP_OK, false);
         expect(fixture, WP_MQTT_CONNACK);
-        fixture->session.passes_on = true;
         if (rows[i].unsubscribes) {
             struct wp_slice filter = slice_of("wp/v1/to/#");
             packet = (struct wp_mqtt_packet){
@@ -1519,7 +1521,6 @@ static void test_a_protocol_error_is_passed_on_and_what_follows_it_is_counted(vo
 {
     struct fixture *fixture = *state;
     go_live(fixture, WP_MQTT_5);
-    fixture->session.passes_on = true;
     struct wp_mqtt_packet packet = publish_packet(1, "wp/v1/to/bob/urgent");
     packet.properties.subscription_ids = (uint32_t[]){1};
     packet.properties.subscription_id_count = 1;
@@ -1554,7 +1555,6 @@ static void test_what_the_rules_forbid_is_only_counted(void **state)
 {
     struct fixture *fixture = *state;
     go_live(fixture, WP_MQTT_5);
-    fixture->session.passes_on = true;
     uint8_t packed[32];
     char *to = wp_lend_text("bob");
     Wp__Rules rules = WP__RULES__INIT;

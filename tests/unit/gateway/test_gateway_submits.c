@@ -77,8 +77,7 @@ static Wp__Lane lane_of(uint64_t publish)
 }
 
 /* A sealed envelope is one that says so, and for which devices. */
-static int seal(void *context, struct wp_slice packed, struct wp_buffer *out,
-    struct wp_submit_list *ret_list)
+static int seal(void *context, struct wp_slice packed, struct wp_buffer *out, struct wp_submit_list *ret_list)
 {
     const struct model *model = context;
     if (model->known_devices == 0) {
@@ -115,7 +114,7 @@ static int push(struct model *model, unsigned stream)
         struct wp_buffer sealed = WP_BUFFER_INIT;
         struct wp_submit_list list;
         assert_int_equal(
-            seal(model, wp_slice(packed, wp__envelope__pack(&envelope, packed)), false, &sealed, &list),
+            seal(model, wp_slice(packed, wp__envelope__pack(&envelope, packed)), &sealed, &list),
             WP_OK);
         wp_stream_seal(model->submits, model->streams[stream], &sealed, list);
     }
