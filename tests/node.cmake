@@ -1,5 +1,6 @@
 wp_unit_tests(wp_support_clock wp_node dep_zmq)
 wp_wrap(test_node_resolver getaddrinfo)
+wp_wrap(test_node_hello wp_schema_append)
 wp_wrap(test_node_management getgrnam_r)
 target_compile_definitions(test_node_config PRIVATE WP_DOC_CONFIGURATION="${CMAKE_SOURCE_DIR}/docs/reference/configuration.md")
 

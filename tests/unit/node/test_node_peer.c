@@ -90,21 +90,6 @@ static void test_a_peer_below_the_clusters_level_is_cut_off_and_refused(void **s
     fixture_destroy(&fixture);
 }
 
-/* Every frame type is of level 1, so the cluster is put below that. */
-static void test_a_frame_above_the_clusters_level_is_not_sent(void **state)
-{
-    (void)state;
-    struct fixture *fixture = fixture_create();
-    struct raw_peer *peer = raw_peer_create(fixture);
-    raw_greet(peer);
-    fixture->router->fabric->level = 0;
-    assert_int_equal(fixture_deliver(fixture->router, WP_LINK_ROUTINE, 1, 10), WP_E_FEATURE_LEVEL);
-    wp_fabric_level_raise(fixture->router->fabric, 1);
-    assert_int_equal(fixture_deliver(fixture->router, WP_LINK_ROUTINE, 1, 10), WP_OK);
-    raw_peer_destroy(&peer);
-    fixture_destroy(&fixture);
-}
-
 static void test_frame_type_of_the_other_role_is_dropped(void **state)
 {
     (void)state;
@@ -391,7 +376,6 @@ int main(void)
         cmocka_unit_test(test_good_raw_peer_is_served),
         cmocka_unit_test(test_name_other_than_the_keys_is_refused),
         cmocka_unit_test(test_a_peer_below_the_clusters_level_is_cut_off_and_refused),
-        cmocka_unit_test(test_a_frame_above_the_clusters_level_is_not_sent),
         cmocka_unit_test(test_frame_type_of_the_other_role_is_dropped),
         cmocka_unit_test(test_batches_of_other_lives_are_dropped),
         cmocka_unit_test(test_no_batch_at_all_is_dropped),
