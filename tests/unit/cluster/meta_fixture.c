@@ -89,6 +89,7 @@ int meta_bootstrap(struct meta_fixture *f, uint32_t nodes, uint32_t replication)
         snprintf(node->endpoint, sizeof(node->endpoint), "tcp://10.0.0.%u:7401", i + 1);
         meta_key(node->key, (char)('a' + i));
     }
+    roster->feature_level = f->is_at_floor ? WP_FEATURE_LEVEL_FLOOR : WP_FEATURE_LEVEL_MAX;
     roster->replication = replication < nodes ? replication : nodes;
     wp_roster_place_first(roster);
     roster->replication = replication;

@@ -14,6 +14,7 @@ struct meta_fixture {
     struct wp_bytes *log[META_LOG_MAX]; /* entry i at index i + 1 */
     uint64_t index;
     struct wp_meta_result last;
+    bool is_at_floor; /* meta_bootstrap begins one feature level below the highest */
 };
 
 void meta_init(struct meta_fixture *f);

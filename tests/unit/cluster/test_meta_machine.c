@@ -276,6 +276,7 @@ static void test_a_dead_node_is_replaced(void **state)
 static void test_gateways_level_and_policy(void **state)
 {
     struct meta_fixture *f = *state;
+    f->is_at_floor = true;
     meta_bootstrap(f, 3, 3);
     assert_int_equal(gateway_add(f, "gateway-1", 'x'), WP_OK);
     assert_int_equal(gateway_add(f, "gateway-1", 'x'), WP_OK);
@@ -288,9 +289,9 @@ static void test_gateways_level_and_policy(void **state)
     assert_int_equal(gateway_add(f, "gateway-1", 'y'), WP_OK); /* with a new key */
     assert_int_equal(meta_roster(f)->gateway_count, 1);
     assert_false(meta_roster(f)->gateways[0].revoked);
-    assert_int_equal(level(f, 2), WP_OK);
-    assert_int_equal(meta_roster(f)->feature_level, 2);
-    assert_int_equal(level(f, 1), WP_E_INVALID);
+    assert_int_equal(level(f, WP_FEATURE_LEVEL_MAX), WP_OK);
+    assert_int_equal(meta_roster(f)->feature_level, WP_FEATURE_LEVEL_MAX);
+    assert_int_equal(level(f, WP_FEATURE_LEVEL_FLOOR), WP_E_INVALID);
     assert_int_equal(policy(f, "", "x"), WP_E_INVALID);
     assert_int_equal(policy(f, "late-device", "oldest"), WP_OK);
     assert_string_equal(wp_roster_policy(meta_roster(f), "late-device"), "oldest");
@@ -308,7 +309,6 @@ static void test_a_correction_of_the_time_is_replaced_only_by_a_later_one(void *
 {
     struct meta_fixture *f = *state;
     meta_bootstrap(f, 3, 3);
-    assert_int_equal(level(f, 4), WP_OK);
     assert_int_equal(policy(f, WP_TIME_CORRECTION_KEY, "1 60000 1700000000000"), WP_OK);
     assert_int_equal(policy(f, WP_TIME_CORRECTION_KEY, "1 60000 1700000000000"), WP_OK);
     assert_int_equal(policy(f, WP_TIME_CORRECTION_KEY, "1 90000 1700000005000"), WP_E_EXISTS);
@@ -330,7 +330,6 @@ static void test_the_gateway_list_never_goes_back(void **state)
 {
     struct meta_fixture *f = *state;
     assert_int_equal(meta_bootstrap(f, 3, 3), WP_OK);
-    assert_int_equal(level(f, 2), WP_OK);
     assert_int_equal(gateway_list(f, 5, "five"), WP_OK);
     assert_int_equal(gateway_list(f, 5, "five"), WP_OK);
     assert_int_equal(gateway_list(f, 5, "other"), WP_E_EXISTS);
