@@ -5,14 +5,15 @@ wp_wrap(test_router_peer wp_store_fact_set wp_form_bar)
 wp_wrap(test_router_heads setsockopt)
 wp_wrap(test_router_clock wp_clock_wall_ms wp_clock_boot_ms)
 wp_wrap(test_router_held wp_link_send)
-wp_wrap(test_delivery_turns wp_link_send wp_link_role wp_link_level_max wp_machine_key_part wp_machine_expose)
+wp_wrap(test_delivery_turns wp_link_send wp_link_role wp_machine_key_part wp_machine_expose)
 wp_wrap(test_wakeup_turns wp_link_send wp_shard_serves wp_reactor_time wp_dispatch_device_attached wp_machine_appended
   wp_machine_wakeable wp_machine_push wp_machine_push_backlog wp_machine_mailbox_user wp_machine_unacknowledged_each
   wp_machine_untaken_each)
-wp_wrap(test_router_level wp_command_find wp_group_lease_ms)
+wp_wrap(test_router_level wp_command_find wp_group_lease_ms wp_meta_level)
 wp_wrap(test_router_removal wp_group_leading wp_group_term wp_group_replica wp_replica_last_index wp_group_destroy
   wp_shard_evict wp_log_submit)
-wp_wrap(test_router_throttle wp_store_lag wp_store_brake_set wp_link_level_max)
+wp_wrap(test_router_throttle wp_store_lag wp_store_brake_set)
+wp_wrap(test_router_upgrade wp_clock_wall_ms)
 wp_wrap(test_machine_level wp_command_find)
 
 # The model runs against a state machine with limits small enough to reach. These objects replace the product's.
@@ -145,7 +146,7 @@ if(WP_ASAN OR WP_TSAN OR WP_COVERAGE)
   wp_test(test_page_explore COMMAND wardpost-explore 1)
 else()
   wp_test(test_page_explore COMMAND wardpost-explore 2)
-  foreach(scenario stat urgent urgent-older urgent-forwards urgent-links lab-stat-corrected)
+  foreach(scenario stat urgent urgent-far urgent-forwards urgent-links lab-stat-corrected)
     string(REPLACE "-" "_" name test_page_explore_deep_${scenario})
     wp_test(${name} COMMAND wardpost-explore 3 ${scenario})
     set_property(TEST ${name} APPEND PROPERTY LABELS full)

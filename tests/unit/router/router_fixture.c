@@ -153,9 +153,16 @@ void router_up(struct router *router)
     memcpy(admin.hash_key, hash_key, sizeof(admin.hash_key));
     memset(admin.secret_key, 7, sizeof(admin.secret_key));
     assert_int_equal(wp_admin_create(&admin, &router->admin), WP_OK);
+    if (router->node_count == 1 && router->feature_level >= WP_FEATURE_LEVEL_FLOOR) {
+        router_ready_await(router);
+    }
+}
+
+void router_ready_await(struct router *router)
+{
     uint64_t until_us = wp_clock_mono_us() + WAIT_MS * 1000;
     for (uint32_t i = 0; i < router->reactor_count; i++) {
-        while (router->node_count == 1 && !wp_reactor_ready(router->reactors[i])) {
+        while (!wp_reactor_ready(router->reactors[i])) {
             assert_true(wp_clock_mono_us() < until_us);
             usleep(1000);
         }

@@ -48,8 +48,10 @@ struct router {
 
 /* A folder, keys, one gateway "gateway-1" on the allow-list. Nothing runs yet. */
 void router_init(struct router *router);
-/* As a process start: opens the store, loads the shards, listens. */
+/* As a process start: opens the store, loads the shards, listens. A lone router at a level that it serves at is
+ * ready afterwards. */
 void router_up(struct router *router);
+void router_ready_await(struct router *router);
 /* As a clean process end. */
 void router_down(struct router *router);
 void router_fini(struct router *router);

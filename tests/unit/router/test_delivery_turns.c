@@ -69,7 +69,6 @@ static void targets_take(Wp__Lane lane, ProtobufCBinaryData packed, const uint64
 
 typeof(wp_link_send) __wrap_wp_link_send;
 typeof(wp_link_role) __wrap_wp_link_role;
-typeof(wp_link_level_max) __wrap_wp_link_level_max;
 typeof(wp_machine_key_part) __wrap_wp_machine_key_part;
 typeof(wp_machine_expose) __wrap_wp_machine_expose;
 
@@ -99,12 +98,6 @@ Wp__Role __wrap_wp_link_role(const struct wp_link *link)
 {
     (void)link;
     return WP__ROLE__ROLE_GATEWAY;
-}
-
-uint32_t __wrap_wp_link_level_max(const struct wp_link *link)
-{
-    (void)link;
-    return 3;
 }
 
 void __wrap_wp_machine_expose(struct wp_machine *machine, uint64_t mailbox, Wp__Lane lane, uint64_t sequence)

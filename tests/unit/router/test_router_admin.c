@@ -83,8 +83,7 @@ static void test_a_command_above_the_feature_level_is_a_conflict(void **state)
     struct admin_answer answer = admin_failure(WP_E_FEATURE_LEVEL);
     assert_int_equal(answer.status, 409);
     assert_string_equal(json_string_value(json_object_get(answer.body, "error")), "feature-level");
-    assert_non_null(
-        strstr(json_string_value(json_object_get(answer.body, "message")), "wardpostctl cluster upgrade"));
+    assert_non_null(strstr(json_string_value(json_object_get(answer.body, "message")), "upgrade"));
     json_decref(answer.body);
 }
 

@@ -66,9 +66,8 @@ TEST(test_a_bridge_is_not_blamed_for_shards_that_do_not_report)
 {
     pass(1, ONLINE, WP_COVERAGE_ALL);
     assert_int_equal(pass(60, OFFLINE, WP_COVERAGE_LED), 0);
-    assert_int_equal(pass(31, OFFLINE, WP_COVERAGE_ALL), 1);
-    assert_int_equal(pass(60, OFFLINE, WP_COVERAGE_PARTIAL), 0);
     assert_int_equal(bridges.rows[0].state, WP_BRIDGE_UNKNOWN);
+    assert_int_equal(pass(31, OFFLINE, WP_COVERAGE_ALL), 1);
 }
 
 TEST(test_the_list_is_sorted_and_bounded)

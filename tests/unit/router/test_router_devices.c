@@ -1,6 +1,6 @@
 /* A person's device from its link to its lock, as a gateway and the administrator see it, with real keys. */
 #include "router/admin/admin_state.h"
-#include "tests/unit/router/router_fixture.h"
+#include "tests/unit/router/device_steps.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -15,116 +15,9 @@
 #include "proto/crypto/mailbox.h"
 #include "proto/crypto/signed.h"
 
-struct rig {
-    struct router router;
-    struct gateway gateway;
-    struct wp_sign_key root;
-    struct wp_sign_key issuer;
-    struct wp_buffer issuer_signed;
-    uint64_t session;
-};
-
-struct person {
-    const char *user;
-    const char *device;
-    struct wp_sign_key grant;
-    struct wp_device_keys keys;
-    uint64_t key_id;
-    uint64_t epoch;
-    uint64_t session;
-};
-
-static void rig_up_at(struct rig *rig, uint32_t level)
-{
-    *rig = (struct rig){.session = 100};
-    router_init(&rig->router);
-    rig->router.feature_level = level;
-    router_up(&rig->router);
-    gateway_up(&rig->gateway, &rig->router);
-    wp_sign_key_make(&rig->root);
-    wp_sign_key_make(&rig->issuer);
-    assert_int_equal(wp_issuer_sign(&rig->root, CLUSTER_ID, rig->issuer.public_key, wp_clock_wall_ms(),
-                         &rig->issuer_signed),
-        WP_OK);
-}
-
 static void rig_up(struct rig *rig)
 {
     rig_up_at(rig, WP_FEATURE_LEVEL_MAX);
-}
-
-static void rig_down(struct rig *rig)
-{
-    wp_buffer_free(&rig->issuer_signed);
-    gateway_down(&rig->gateway);
-    router_down(&rig->router);
-    router_fini(&rig->router);
-}
-
-static void text_add(json_t *body, const char *member, const void *data, size_t size)
-{
-    char text[2048];
-    assert_non_null(
-        sodium_bin2base64(text, sizeof(text), data, size, sodium_base64_VARIANT_URLSAFE_NO_PADDING));
-    json_object_set_new(body, member, json_string(text));
-}
-
-/* POST grants, with the members of `body` too. It takes that reference. */
-static void grant_post(
-    struct rig *rig, struct person *person, int status, const char *user, Wp__Grant fields, json_t *body)
-{
-    uint8_t code[WP_GRANT_CODE_SIZE];
-    struct wp_buffer grant = WP_BUFFER_INIT;
-    char path[128];
-    fields.expires_ms = fields.created_ms + WP_GRANT_LIFE_MS;
-    randombytes_buf(code, sizeof(code));
-    wp_grant_key_derive(code, &person->grant);
-    assert_int_equal(
-        wp_grant_sign_body(&rig->issuer, CLUSTER_ID, user, person->grant.public_key, fields, &grant), WP_OK);
-    text_add(body, "issuer", rig->issuer_signed.data, rig->issuer_signed.size);
-    text_add(body, "grant", grant.data, grant.size);
-    text_add(body, "key", person->grant.public_key, WP_KEY_SIZE);
-    json_object_set_new(body, "expires", json_integer((json_int_t)fields.expires_ms));
-    char *text = json_dumps(body, 0);
-    snprintf(path, sizeof(path), "/v1/users/%s/grants", person->user);
-    json_decref(router_request(&rig->router, status, "POST", path, text));
-    free(text);
-    json_decref(body);
-    wp_buffer_free(&grant);
-}
-
-static void grant_add(struct rig *rig, struct person *person, int status, const char *user, uint64_t now_ms)
-{
-    Wp__Grant fields = WP__GRANT__INIT;
-    fields.created_ms = now_ms;
-    grant_post(rig, person, status, user, fields, json_object());
-}
-
-static int attach_with(struct rig *rig, struct person *person, const struct wp_buffer *password)
-{
-    const struct attach attach = {.user = person->user,
-        .device = person->device,
-        .secret = (const char *)password->data,
-        .session = ++rig->session};
-    const struct arrival *reply = gateway_attach(&rig->gateway, &attach);
-    int64_t apart_ms = (int64_t)(reply->leader_ms - wp_clock_wall_ms());
-    assert_true(apart_ms > -1000 && apart_ms < 1000); /* also in refusals */
-    if (reply->error == WP_OK) {
-        person->epoch = reply->epoch;
-        person->session = rig->session;
-    }
-    return reply->error;
-}
-
-static int enrol(struct rig *rig, struct person *person, uint64_t time_ms)
-{
-    struct wp_buffer password = WP_BUFFER_INIT;
-    assert_int_equal(wp_enrol_write(&person->keys, &person->grant, rig->root.public_key, CLUSTER_ID,
-                         person->user, person->device, time_ms, &password),
-        WP_OK);
-    int error = attach_with(rig, person, &password);
-    wp_buffer_free(&password);
-    return error;
 }
 
 static Wp__Enrol *enrol_made(struct rig *rig, struct person *person, uint64_t time_ms)
@@ -154,37 +47,6 @@ static int enrol_ahead(struct rig *rig, struct person *person, uint64_t now_ms, 
     wp__enrol__free_unpacked(now, NULL);
     wp__enrol__free_unpacked(later, NULL);
     return attach_with(rig, person, &(struct wp_buffer){.data = text});
-}
-
-static int token_heard(struct rig *rig, struct person *person, uint64_t cluster, uint64_t time_ms, int heard)
-{
-    struct wp_buffer password = WP_BUFFER_INIT;
-    assert_int_equal(
-        wp_token_write(&person->keys.sign, cluster, person->user, person->device, time_ms, heard, &password),
-        WP_OK);
-    int error = attach_with(rig, person, &password);
-    wp_buffer_free(&password);
-    return error;
-}
-
-static int token(struct rig *rig, struct person *person, uint64_t cluster, uint64_t time_ms)
-{
-    return token_heard(rig, person, cluster, time_ms, WP_OK);
-}
-
-static void person_make(struct rig *rig, struct person *person, const char *user, const char *device)
-{
-    *person = (struct person){.user = user, .device = device};
-    wp_device_keys_make(&person->keys);
-    grant_add(rig, person, 201, user, wp_clock_wall_ms());
-    assert_int_equal(enrol(rig, person, wp_clock_wall_ms()), WP_OK);
-}
-
-static void user_add(struct rig *rig, const char *user)
-{
-    char body[64];
-    snprintf(body, sizeof(body), "{\"user\":\"%s\"}", user);
-    json_decref(router_request(&rig->router, 201, "POST", "/v1/users", body));
 }
 
 /* How many records of a user's shard say so, with who was refused for `object`. */
@@ -367,7 +229,10 @@ static void prekeys_put(struct rig *rig, const struct person *person, uint32_t f
     one_time.id = first;
     one_time.key = (ProtobufCBinaryData){32, key};
     Wp__Signed signature = WP__SIGNED__INIT;
-    signature.body = (ProtobufCBinaryData){32, key};
+    Wp__Prekey prekey = WP__PREKEY__INIT;
+    uint8_t packed[8];
+    prekey.sends_acts = true;
+    signature.body = (ProtobufCBinaryData){wp__prekey__pack(&prekey, packed), packed};
     Wp__PrekeysPut put = WP__PREKEYS_PUT__INIT;
     put.prekey = &signature;
     put.one_time = &pointer;
@@ -753,39 +618,29 @@ static void phone_renew(struct rig *rig)
     person_make(rig, &bob, "bob", "phone");
 }
 
-/* Below level 4 the help desk is refused where it would be the first to ask. */
 static void test_a_wipe_needs_an_administrator(void **state)
 {
     (void)state;
-    for (uint32_t level = 3; level <= 4; level++) {
-        int first = level < 4 ? 409 : 200;
-        struct rig rig;
-        struct person bob;
-        rig_up_at(&rig, level);
-        user_add(&rig, "bob");
-        person_make(&rig, &bob, "bob", "phone");
-        assert_false(wipe_ask(&rig, "omar(desk)", WP_OPERATOR_HELPDESK, first));
-        assert_false(wipe_ask(&rig, "ann(desk)", WP_OPERATOR_HELPDESK, first));
-        assert_false(wipe_ask(&rig, "ann", WP_OPERATOR_ADMIN, 200)); /* She is one person. */
-        assert_true(wipe_ask(&rig, "omar(desk)", WP_OPERATOR_HELPDESK, 200));
+    struct rig rig;
+    struct person bob;
+    rig_up(&rig);
+    user_add(&rig, "bob");
+    person_make(&rig, &bob, "bob", "phone");
+    assert_false(wipe_ask(&rig, "omar(desk)", WP_OPERATOR_HELPDESK, 200));
+    assert_false(wipe_ask(&rig, "ann(desk)", WP_OPERATOR_HELPDESK, 200));
+    assert_false(wipe_ask(&rig, "ann", WP_OPERATOR_ADMIN, 200)); /* She is one person. */
+    assert_true(wipe_ask(&rig, "omar(desk)", WP_OPERATOR_HELPDESK, 200));
 
-        phone_renew(&rig);
-        assert_false(wipe_ask(&rig, "omar(desk)", WP_OPERATOR_HELPDESK, first));
-        assert_int_equal(wipe_ask(&rig, "ann", WP_OPERATOR_ADMIN, 200), level == 4);
+    phone_renew(&rig);
+    assert_false(wipe_ask(&rig, "omar(desk)", WP_OPERATOR_HELPDESK, 200));
+    assert_true(wipe_ask(&rig, "ann", WP_OPERATOR_ADMIN, 200));
 
-        phone_renew(&rig);
-        json_decref(
-            router_request(&rig.router, 200, "POST", "/v1/policies/wipe_admins", "{\"value\":\"one\"}"));
-        assert_false(wipe_ask(&rig, "omar(desk)", WP_OPERATOR_HELPDESK, first));
-        rig.router.admin->config.helpdesk.wipe = true;
-        assert_true(wipe_ask(&rig, "omar(desk)", WP_OPERATOR_HELPDESK, 200));
-        rig_down(&rig);
-    }
-}
-
-static void post(struct rig *rig, int status, const char *path, const char *body)
-{
-    json_decref(router_request(&rig->router, status, "POST", path, body));
+    phone_renew(&rig);
+    post(&rig, 200, "/v1/policies/wipe_admins", "{\"value\":\"one\"}");
+    assert_false(wipe_ask(&rig, "omar(desk)", WP_OPERATOR_HELPDESK, 200));
+    rig.router.admin->config.helpdesk.wipe = true;
+    assert_true(wipe_ask(&rig, "omar(desk)", WP_OPERATOR_HELPDESK, 200));
+    rig_down(&rig);
 }
 
 /* Appends a packed SignedMailboxKey that is newer than all before it. */

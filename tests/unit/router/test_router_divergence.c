@@ -46,7 +46,7 @@ TEST_FIXTURE(set_up, tear_down);
 static void entries_apply(struct router *router, uint64_t first, uint64_t last)
 {
     for (uint64_t index = first; index <= last; index++) {
-        wp_divergence_record(&router->slots[0], 6, index, 1000 + index);
+        wp_divergence_record(&router->slots[0], WP_FEATURE_LEVEL_MAX, index, 1000 + index);
     }
 }
 
@@ -83,7 +83,7 @@ TEST(one_different_entry_warns_once)
 {
     entries_apply(&leader, 1, 30);
     entries_apply(&follower, 1, 9);
-    wp_divergence_record(&follower.slots[0], 6, 10, 7);
+    wp_divergence_record(&follower.slots[0], WP_FEATURE_LEVEL_MAX, 10, 7);
     entries_apply(&follower, 11, 20);
     assert_int_equal(report(&follower, &leader), DIFFERENT);
     entries_apply(&follower, 21, 30);
@@ -92,10 +92,10 @@ TEST(one_different_entry_warns_once)
 
 TEST(the_same_writes_at_another_index_warn)
 {
-    wp_divergence_record(&leader.slots[0], 6, 1, 5);
-    wp_divergence_record(&leader.slots[0], 6, 2, 6);
-    wp_divergence_record(&follower.slots[0], 6, 1, 6);
-    wp_divergence_record(&follower.slots[0], 6, 2, 5);
+    wp_divergence_record(&leader.slots[0], WP_FEATURE_LEVEL_MAX, 1, 5);
+    wp_divergence_record(&leader.slots[0], WP_FEATURE_LEVEL_MAX, 2, 6);
+    wp_divergence_record(&follower.slots[0], WP_FEATURE_LEVEL_MAX, 1, 6);
+    wp_divergence_record(&follower.slots[0], WP_FEATURE_LEVEL_MAX, 2, 5);
     assert_int_equal(report(&follower, &leader), DIFFERENT);
 }
 
@@ -126,15 +126,15 @@ TEST(entries_that_have_left_the_ring_are_not_compared)
 
 TEST(another_program_version_is_not_compared)
 {
-    wp_divergence_record(&leader.slots[0], 6, 1, 5);
-    wp_divergence_record(&follower.slots[0], 6, 1, 6);
+    wp_divergence_record(&leader.slots[0], WP_FEATURE_LEVEL_MAX, 1, 5);
+    wp_divergence_record(&follower.slots[0], WP_FEATURE_LEVEL_MAX, 1, 6);
     assert_int_equal(report_as(&follower, &leader, WP_VERSION ".1"), IGNORED);
 }
 
-TEST(nothing_is_reported_below_level_6)
+TEST(entries_that_are_replayed_below_the_floor_are_not_reported)
 {
     Wp__GroupState group = WP__GROUP_STATE__INIT;
-    wp_divergence_record(&follower.slots[0], 5, 1, 5);
+    wp_divergence_record(&follower.slots[0], WP_FEATURE_LEVEL_FLOOR - 1, 1, 5);
     wp_divergence_fill(&follower.slots[0], &group);
     assert_int_equal(wp__group_state__get_packed_size(&group), 0);
 }

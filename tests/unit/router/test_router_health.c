@@ -99,11 +99,20 @@ TEST(a_disk_is_slow_while_over_one_percent_of_its_writes_are)
     assert_int_equal(failed_after(120), 0);
 }
 
+TEST(an_overdue_upgrade_is_an_alarm_after_ten_minutes)
+{
+    wp_metric_set(WP_M_UPGRADE_OVERDUE, 1);
+    assert_int_equal(failed_after(600), 0);
+    assert_int_equal(failed_after(5), BIT(UPGRADE_OVERDUE));
+}
+
 TEST(machines_share_one_alarm_which_leaves_the_cluster_safe)
 {
     static struct wp_judgement judgement;
     struct wp_overview *overview = wp_overview_create(0);
-    Wp__Health report = {.failed = BIT(CERTIFICATE_EXPIRING), .expires_s = now_s};
+    Wp__Health report = WP__HEALTH__INIT;
+    report.failed = BIT(CERTIFICATE_EXPIRING);
+    report.expires_s = now_s;
     wp_health_reports_put(&overview->health, "g2", &report, 1);
     report.failed |= BIT(BACKPRESSURE) | UINT64_C(1) << 63; /* A check of a later release. */
     report.expires_s = UINT64_MAX;

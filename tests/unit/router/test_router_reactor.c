@@ -826,7 +826,6 @@ static void test_a_full_shard_has_a_bounded_reserve_for_stat(void **state)
     struct gateway gateway;
     char anna[64], bob[64];
     router_init(&router);
-    router.feature_level = 3;
     router.plain_to_teams = true;
     router_up(&router);
     router_device(&router, "anna", "pager", anna);
@@ -883,7 +882,6 @@ static void test_only_a_confirmed_leader_lists_a_teams_members(void **state)
     struct gateway gateway;
     char anna[64];
     router_init(&router);
-    router.feature_level = 3;
     router_up(&router);
     router_device(&router, "anna", "pager", anna);
     json_decref(router_request(&router, 201, "POST", "/v1/users", "{\"user\":\"bob\"}"));
