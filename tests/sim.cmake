@@ -64,7 +64,7 @@ function(wp_sim_expect variable)
   endif()
 endfunction()
 wp_sim_expect(expect I13-fires I13-once I14-not-early I18-alarm I18-asked I18-delivery I18-last-resort I18-taken I19-on-phone
-  I41-named-key I41-named-notice I41-named-text I45-passed-on I45-receipts)
+  I41-named-key I41-named-notice I41-named-status I41-named-text I45-passed-on I45-receipts I8-level-)
 wp_test(test_sim COMMAND wardpost-sim --seed 1 --count ${sim_seeds} ${expect} TIMEOUT 600) # seconds; minutes on a busy machine
 # A removed router loses its disk once more before it is added again.
 wp_test(test_sim_removed_router_emptied COMMAND wardpost-sim --seed 864100125 --seconds 20 --faults default)
@@ -82,7 +82,7 @@ wp_bug_test(test_sim_bug_LOWEST_SHARD_SERVED_FIRST LOWEST_SHARD_SERVED_FIRST
 # The same with on-call roles.
 math(EXPR role_seeds "${sim_seeds} / 4")
 wp_sim_expect(expect I40-not-early I40-order I41-deleted I41-device I41-held-removed I41-named-key I41-step
-  I42-no-step I43-holder I43-routed I43-told I44-order I44-true I45-text)
+  I42-no-step I43-holder I43-routed I43-told I44-order I44-true I45-text I46-act I46-follows)
 wp_test(test_sim_roles COMMAND wardpost-sim --faults default,roles --seed 1 --count ${role_seeds} ${expect} TIMEOUT 600)
 foreach(bug ROLE_STEP_EARLY ROLE_STEP_REPEATED PART_GOES_TO_NEW_DEVICE LATER_PARTS_RELEASED STEPS_OUTLAST_ANSWER
     PARTS_OUTLIVE_PAGE HAND_OVER_STOPS_DEADLINE VACANT_DURING_HAND_OVER OVERDUE_NOT_HANDED_OVER ROLE_NOTICES_IN_TWO_LANES)

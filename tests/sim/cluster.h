@@ -60,9 +60,9 @@ struct sim_cluster {
     bool reroutes_unopened; /* policy reroute_unopened */
     bool urgent_climbs;     /* policy urgent_climbs */
     bool plain_to_teams; /* policy integrations_to_teams */
-    uint32_t level;      /* The feature level that no shard may exceed; the upgrade raises it. */
     uint64_t jump_remembered_us; /* Until then, a router may remember a clock that had jumped. */
-    uint32_t first_level; /* That of the first roster. One below the floor must rise before anything is served. */
+    uint32_t first_level; /* The first roster's feature level. Below the floor, it must rise before serving. */
+    uint32_t level;      /* The feature level that no shard may exceed; the upgrade raises it. */
     uint32_t last_level; /* The feature level at which the run ends. */
     bool disaster;       /* This run loses a majority. */
     uint64_t epoch;      /* 0 until the recovery. */
@@ -75,7 +75,6 @@ extern struct sim_cluster sim_cluster;
 
 void sim_cluster_create(uint32_t routers, uint32_t gateways);
 void sim_cluster_destroy(void);
-
 
 /* One more machine with an empty disk, not started; NULL: there are as many as may be. */
 struct sim_router *sim_router_add(void);

@@ -56,14 +56,6 @@ void sim_count_page(const struct sim_counter *counter, const uint8_t *id)
     sim_count(counter);
 }
 
-void sim_count_once(const struct sim_counter *counter, bool *is_counted)
-{
-    if (!*is_counted) {
-        *is_counted = true;
-        sim_count(counter);
-    }
-}
-
 void sim_tally(const struct sim_counter *counter, const uint8_t *id)
 {
     if (is_tallying && id) {

@@ -41,8 +41,6 @@ void sim_count(const struct sim_counter *counter);
 /* As sim_count, for a hazard that the page with this ID has met. The breach then has its story (chronicle.h).
  */
 void sim_count_page(const struct sim_counter *counter, const uint8_t *id);
-/* The same for a check that is repeated. It counts only if *is_counted is false, and sets that. */
-void sim_count_once(const struct sim_counter *counter, bool *is_counted);
 /* Some checks are polled until they hold: they return NULL, or what is still awaited. Such a check counts
  * with sim_tally, which does nothing until sim_counters_tally runs the check once more. `id` is as in
  * sim_count_page, or NULL. */

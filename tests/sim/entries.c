@@ -67,6 +67,16 @@ void sim_header_address(const Wp__Header *header, char ret_address[WP_ADDRESS_SI
     }
 }
 
+const char *sim_header_property(const Wp__Header *header, const char *name)
+{
+    for (size_t i = 0; i < header->n_properties; i++) {
+        if (strcmp(header->properties[i]->name, name) == 0) {
+            return header->properties[i]->value;
+        }
+    }
+    return "";
+}
+
 static bool is_new(const struct wp_machine *machine, uint64_t index)
 {
     if (machine->epoch.number != newest[machine->shard].epoch) {

@@ -15,6 +15,8 @@ void sim_entry_count(const struct sim_counter *counter, const uint8_t *id);
 
 /* Writes the user, team or role to which the message is addressed. */
 void sim_header_address(const Wp__Header *header, char ret_address[WP_ADDRESS_SIZE]);
+/* Returns "" if the header has no property of this name. */
+const char *sim_header_property(const Wp__Header *header, const char *name);
 
 /* A command of the entry. It is valid until the entry ends. */
 struct sim_command {

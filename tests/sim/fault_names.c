@@ -42,8 +42,7 @@ static const struct fault_name names[] = {
     {"clock-steps", SIM_FAULT_TIME, "all clocks are stepped, and the operator sets the time"},
     {"rings", SIM_FAULT_RINGS, "two bridges ring people about their STAT messages"},
     {"history", SIM_FAULT_HISTORY, "a person has history and shift devices"},
-    {"phones", SIM_FAULT_PHONES,
-        "real phones play a ward's day, in place of every other scenario"},
+    {"phones", SIM_FAULT_PHONES, "real phones play a ward's day, in place of every other scenario"},
 };
 
 #define NAME_COUNT (sizeof names / sizeof names[0])

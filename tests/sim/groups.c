@@ -138,8 +138,8 @@ static void enrolment_step(struct person *person)
     add.user = grant.user = attach.user = prekeys.user = subscribe.user = person->name;
     attach.device = prekeys.device = subscribe.device = wp_lend_text("phone");
     grant.key = enrol.grant_key = enrol.sign_key = wp_lend_bytes(key, sizeof key);
-    grant.issuer = grant.grant = enrol.certificate = prekeys.prekey =
-        wp_lend_bytes(any_signed, sizeof any_signed);
+    grant.issuer = grant.grant = enrol.certificate = wp_lend_bytes(any_signed, sizeof any_signed);
+    prekeys.prekey = sim_order_prekey();
     grant.expires_ms = sim_wall_ms() + 3600000;
     attach.token_ms = sim_wall_ms();
     enrol.attach = &attach;
@@ -218,15 +218,12 @@ static void message_propose(struct person *person, struct group *group)
     memcpy(act->id, id, sizeof id);
 }
 
-/* Whether everybody is enrolled, and every shard knows groups. */
+/* Whether everybody is enrolled. */
 static bool is_set_up(void)
 {
     bool ready = true;
     for (uint32_t i = 0; i < PEOPLE; i++) {
         ready = ready && all.people[i].stage == READY;
-    }
-    for (uint32_t shard = 1; shard <= SIM_SHARDS; shard++) {
-        ready = ready;
     }
     return ready;
 }

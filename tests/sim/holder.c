@@ -144,8 +144,11 @@ static struct phone *phone_create(void)
     phone->attach.device = phone->prekeys.device = phone->lock.device = phone->remove.device = phone->name;
     phone->grant.key = (ProtobufCBinaryData){sizeof phone->key, phone->key};
     phone->enrol.grant_key = phone->enrol.sign_key = phone->grant.key;
-    phone->prekeys.prekey = (ProtobufCBinaryData){sizeof any_signed, any_signed};
-    phone->grant.grant = phone->prekeys.prekey;
+    phone->grant.grant = (ProtobufCBinaryData){sizeof any_signed, any_signed};
+    phone->prekeys.prekey = sim_order_prekey();
+    if (holder.phone_count % 3 == 0) { /* Its client is outdated, which changes rules only below level 7. */
+        phone->prekeys.prekey = phone->grant.grant;
+    }
     issuer_make(phone);
     phone->grant.expires_ms = sim_wall_ms() + GRANT_LIFE_MS;
     phone->replace.grant = &phone->grant;
@@ -267,7 +270,7 @@ static void command_choose(const struct view *view)
         link_use();
     } else if (!view->phones) {
         grant(NULL);
-    } else if ((view->phones & ~view->with_push)) {
+    } else if (view->phones & ~view->with_push) {
         phone_subscribe(&holder.phones[__builtin_ctzll(view->phones & ~view->with_push)]);
     } else if (view->off_duty != (holder.phone_count % 4 != 0)) {
         duty_change(view);
@@ -306,12 +309,11 @@ static void step(void *context, uint64_t argument)
         WP_ASSERT(holder.order->error != WP_E_INVALID);
         sim_trace("holder: %s", wp_error_slug(holder.order->error));
         holder.grant_sure = !holder.order->error && !holder.order->doubtful;
-        if (holder.granted &&
-            holder.order->error) { /* The router that was asked may not know of the upgrade. */
+        if (holder.granted && holder.order->error) {
             holder.granted->withdrawn = false;
         }
         holder.order = NULL;
-        bool subscribes = (holder.view.phones & ~holder.view.with_push);
+        bool subscribes = holder.view.phones & ~holder.view.with_push;
         uint64_t pause_us_max = sim_replay_present() ? PAUSE_US_MAX / 4 : PAUSE_US_MAX;
         bool pauses = (holder.view.phones || sim_replay_present()) && !subscribes;
         holder.next_us = sim_now_us() + (pauses ? sim_random(pause_us_max) : 0);

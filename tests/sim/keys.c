@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "base/assert.h"
+#include "base/error.h"
 #include "base/names.h"
 #include "proto/frame.h"
 #include "proto/group_id.h"
@@ -24,6 +25,7 @@ SIM_CHECK(named_key, "I41-named-key", "a key part is queued, and somebody else w
 SIM_CHECK(named_text, "I41-named-text", "a plain text is queued for somebody other than its address");
 SIM_CHECK(named_notice, "I41-named-notice",
     "a notice without a text is queued for somebody other than its address");
+SIM_CHECK(named_status, "I41-named-status", "a page's status is queued");
 SIM_CHECK(named_link, "I41-named-link", "a linked message is queued");
 SIM_CHECK(
     named_earlier, "I41-named-earlier", "a page is queued for somebody who is named only for an earlier one");
@@ -317,6 +319,14 @@ static bool has_key_part(const struct row *row)
     return false;
 }
 
+/* Returns false unless the row is the status of a page. */
+static bool status_read(const struct row *row, uint8_t ret_page[WP_UUID_SIZE])
+{
+    const Wp__Header *header = row->envelope->header;
+    return is_notice(row) && strcmp(sim_header_property(header, "wp-notice"), "status") == 0 &&
+           wp_uuid_parse(wp_text_slice(sim_header_property(header, "wp-notice-id")), ret_page) == WP_OK;
+}
+
 static const char *row_describe(const struct row *row)
 {
     if (is_notice(row) && has_key_part(row)) {
@@ -378,8 +388,25 @@ static bool has_held_parts(const Wp__Envelope *envelope)
     return has_parts;
 }
 
+static void status_check(const struct row *row, const uint8_t *id)
+{
+    const struct message *page = message_find(id, WP_UUID_SIZE);
+    if (page && page->to_group) {
+        return;
+    }
+    sim_count(&named_status);
+    if (!page || !is_named(page, row->user)) {
+        sim_breach(
+            "I41", "%s, whom nobody has named, gets the status of page %s", row->user, sim_id_text(id));
+    }
+}
+
 static void row_check(const struct row *row)
 {
+    uint8_t page[WP_UUID_SIZE];
+    if (status_read(row, page)) {
+        status_check(row, page);
+    }
     const struct message *message = message_find(row->id, WP_UUID_SIZE);
     if (!message) {
         if (!is_notice(row) || row->envelope->n_key_parts > 0 || row->envelope->released.len > 0) {
@@ -420,7 +447,12 @@ void sim_keys_queued(const uint8_t *id, const char *user, struct wp_slice envelo
     WP_ASSERT(row.envelope && row.envelope->header);
     memcpy(row.id, id, WP_UUID_SIZE);
     snprintf(row.user, sizeof row.user, "%s", user);
-    sim_chronicle_page(id, "the mailbox of %s gets %s", user, row_describe(&row));
+    uint8_t page[WP_UUID_SIZE];
+    if (status_read(&row, page)) {
+        sim_chronicle_page(page, "the mailbox of %s gets the status", user);
+    } else {
+        sim_chronicle_page(id, "the mailbox of %s gets %s", user, row_describe(&row));
+    }
     int error = wp_buffer_append(&rows, &row, sizeof row);
     WP_ASSERT(!error);
 }

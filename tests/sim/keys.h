@@ -1,6 +1,6 @@
 /* Nobody gets a key who was not named (I41). Whatever enters a mailbox is checked, whether it is a key part,
- * a plain text or only a notice. The check knows the commands of senders and operators (namings.h), and no
- * step that a page has taken.
+ * a plain text, a page's status or only a notice. The check knows the commands of senders and operators
+ * (namings.h), and no step that a page has taken.
  *
  * These people are named for a message, if the naming has held at any moment since its first submit:
  *

@@ -247,7 +247,7 @@ static const char usage[] =
     "  --for S         begin no run after S seconds of real time\n"
     "  --seconds S     simulated time with faults (5, 10 or 20: the seed decides)\n"
     "  --faults LIST   faults and sets of faults, separated by commas (default); --help lists them\n"
-    "  --level N       stay at this feature level (the seed picks one, and the cluster is upgraded)\n"
+    "  --level N       stay at this level: the floor or the highest (the seed picks a start, and it rises)\n"
     "  --without LIST  leave out these faults, as a replay says\n"
     "  --shrink        after a breach, search for a run with fewer faults that ends alike\n"
     "  --twice         every seed twice; the traces must be equal (always for one in a hundred)\n"

@@ -4,6 +4,7 @@
 
 #include "proto/intake.h"
 #include "router/state/directory/cover.h"
+#include "tests/sim/chronicle.h"
 #include "tests/sim/clocks.h"
 #include "tests/sim/counters.h"
 #include "tests/sim/rota.h"
@@ -15,6 +16,9 @@
 #define UNREPORTED_MAX 1024U
 
 SIM_CHECK(i46_climbs, "I46-climbs", "an urgent page that nobody has taken goes to a cover at its deadline");
+SIM_CHECK(i46_follows, "I46-follows", "a person's page that is opened, but not answered, follows its role");
+SIM_HAZARD(holder_overtaken, "holder-overtaken",
+    "a role's new holder does not get a person's page, because an earlier opening ends it before she is served");
 
 /* What each person has opened, in order. The reports from `next` on are still to be sent. */
 static struct unreported {
@@ -244,6 +248,17 @@ bool sim_page_is_for_people(const struct sim_page *page)
     return !is_plain || page->final_places & SIM_NURSES;
 }
 
+/* The nurses who have come to the page's address since it was sent, and have kept their phones. */
+static uint32_t newcomers_of(const struct sim_page *page)
+{
+    uint32_t nurses = 0;
+    for (int place = 0; place < SIM_WARD_NURSES; place++) {
+        nurses |= (uint32_t)sim_ward_is_steady(place, page->sent_us) << place;
+    }
+    return nurses & sim_staff_present(page->address, page->sent_us) &
+           ~sim_staff_throughout(page->address, page->sent_us);
+}
+
 /* Returns somebody at the page's address who could have it and does not, or -1. */
 static int newcomer_missed(const struct sim_page *page)
 {
@@ -256,10 +271,9 @@ static int newcomer_missed(const struct sim_page *page)
     if (page->to_team && !sim_page_is_for_people(page)) {
         return -1; /* It has ended with its delivery to an integration. */
     }
-    uint32_t staff = sim_staff_present(page->address, page->sent_us) & SIM_NURSES &
-                     ~sim_staff_throughout(page->address, page->sent_us);
+    uint32_t newcomers = newcomers_of(page);
     for (int place = 0; place < SIM_WARD_NURSES; place++) {
-        if (staff >> place & 1 && !sight->queued_us[place] && sim_ward_is_steady(place, page->sent_us)) {
+        if (newcomers >> place & 1 && !sight->queued_us[place]) {
             return place;
         }
     }
@@ -278,6 +292,18 @@ static bool lacks_warning(const struct sim_page *page)
            !(page->is_delayed || page->is_lost);
 }
 
+/* Whether the page goes to its role's next holder although somebody has opened it. A person's page does
+ * until it is taken or becomes homeless. */
+static bool outlasts_opening(const struct sim_page *page)
+{
+    for (int place = 0; place < SIM_WARD_USERS; place++) {
+        if (page->taken[place].order || (page->declined[place].order && !page->is_answered_by_acts)) {
+            return false;
+        }
+    }
+    return page->to_role && page->from_person;
+}
+
 const char *sim_openings_unfinished(void)
 {
     for (struct sim_page *page = sim_pages; page < sim_pages + sim_page_count; page++) {
@@ -292,16 +318,22 @@ const char *sim_openings_unfinished(void)
         if (is_untaken && climb->owed_ms && climb->rounds == 0) {
             return sim_text("page %td is not taken in time, and goes to no cover", page - sim_pages);
         }
-        if (may_be_opened(page) && !is_untaken) {
+        bool is_attended = may_be_opened(page) && !is_untaken;
+        if (is_attended && !outlasts_opening(page)) {
             continue;
         }
-        if (warns_sender(page) && page->has_deadline && lacks_warning(page)) {
+        if (is_attended && newcomers_of(page)) {
+            sim_tally(&i46_follows, page->id);
+        }
+        if (!is_attended && warns_sender(page) && page->has_deadline && lacks_warning(page)) {
             return sim_text("page %td for %s is stored, nobody opens it, and its sender is not warned",
                 page - sim_pages, page->address);
         }
         int missed = newcomer_missed(page);
-        if (missed >= 0) {
-            return sim_text("page %td is unopened, and has not followed %s to %s", page - sim_pages,
+        if (missed >= 0 && is_attended && sim_rota_end_overtook(page->id, missed)) {
+            sim_tally(&holder_overtaken, page->id);
+        } else if (missed >= 0) {
+            return sim_text("page %s is unanswered, and has not followed %s to %s", sim_id_text(page->id),
                 page->address, sim_ward_user(missed));
         }
     }

@@ -105,3 +105,10 @@ void sim_orders_free(void)
         orders = next;
     }
 }
+
+ProtobufCBinaryData sim_order_prekey(void)
+{
+    /* Its body has opens_held, reports_pages and sends_acts. */
+    static uint8_t prekey[] = {0x0a, 6, 4 << 3, 1, 6 << 3, 1, 7 << 3, 1};
+    return wp_lend_bytes(prekey, sizeof prekey);
+}

@@ -24,5 +24,7 @@ struct sim_order *sim_order_create(void);
 /* Asks, or asks again when the last attempt came to nothing; true when it is answered. Now and then. */
 bool sim_order_pursue(struct sim_order *order);
 void sim_orders_free(void);
+/* A signed Prekey that says what every served client can do, and has no keys. */
+ProtobufCBinaryData sim_order_prekey(void);
 
 #endif

@@ -8,8 +8,9 @@
  *
  * The checks allow for the following:
  *
- * - A routine page counts as delivered once a recipient's phone has stored it. Under the default policy, so does a
- *   system's urgent page that corrects nothing that somebody has seen.
+ * - A page's status is neither its text nor a notice, so it shows the page to nobody.
+ * - A routine page counts as delivered once a recipient's phone has stored it. Under the default policy, so
+ * does a system's urgent page that corrects nothing that somebody has seen.
  * - Shards hear of each other late. A warning is false only if the opening had passed through all outboxes by
  *   then.
  * - Following an address is checked for people whose phones have not changed meanwhile.
@@ -153,6 +154,7 @@ void sim_pages_send(const Wp__Header *header, uint32_t planned)
         .purpose = header->purpose,
         .is_update = header->is_update,
         .expires = header->ttl_ms > 0,
+        .is_answered_by_acts = header->lane != WP__LANE__STAT && sim_page_count % 4 != 0,
         .home = wp_shard_of(sim_cluster.hash_key, SIM_SHARDS, header->recipient),
         .off_duty = all.off_duty,
         .planned = planned,

@@ -25,9 +25,9 @@ struct sim_page {
     char sender[WP_ADDRESS_SIZE], to[WP_ADDRESS_SIZE], address[WP_ADDRESS_SIZE];
     bool to_team, to_role, skips_fallback, has_choice, has_key, from_person, is_plain, is_update, expires;
     bool has_deadline, reroutes_unopened; /* The policies of its home when it was sent. */
-    bool may_climb, climbs;               /* These differ if it was sent around an upgrade. */
-    bool has_stayed;                      /* It was counted for not following its address. */
-    bool had_reader_as_holder;            /* A holder of its role had its text as a correction. */
+    bool may_climb, climbs;               /* These differ if its home lacked the policy. */
+    bool is_answered_by_acts; /* Below STAT, the requests "acknowledge" and "decline" make a page homeless. */
+    bool had_reader_as_holder; /* A holder of its role had its text as a correction. */
     uint32_t home, sealed_for;
     uint32_t first_holder; /* Who held its role when it was sent. */
     uint32_t off_duty;     /* The nurses who have been off duty ever since before it was sent. */

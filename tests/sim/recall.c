@@ -64,10 +64,10 @@ struct device {
 /* Publishes with one alert key. */
 struct episode {
     uint32_t left;
-    bool storm;     /* STAT pages for the absent reader, each soon after the last. */
-    bool fades;     /* The same, but only the first is sure to be a STAT. */
-    bool switches;  /* Its last publish is a cancel through the other device, much later. */
-    bool unsure;    /* An answer or a connection was lost, so the order of its publishes is unknown. */
+    bool storm;    /* STAT pages for the absent reader, each soon after the last. */
+    bool fades;    /* The same, but only the first is sure to be a STAT. */
+    bool switches; /* Its last publish is a cancel through the other device, much later. */
+    bool unsure;   /* An answer or a connection was lost, so the order of its publishes is unknown. */
     uint64_t next_us;
 };
 
@@ -197,8 +197,8 @@ static bool message_take(struct device *device, const struct wp_connection_event
         item->shown |= 1U << (device - world.devices);
         truth_check(item);
     }
-    if (item && item->episode && device >= &world.devices[READER] &&
-        !item->forwarded && !world.calm && sim_chance(300)) {
+    if (item && item->episode && device >= &world.devices[READER] && !item->forwarded && !world.calm &&
+        sim_chance(300)) {
         forward_order(item, device);
     }
     bool is_after_recall = item && item->recalled_us && item->recalled_us < device->opened_us;
@@ -438,9 +438,8 @@ static void monitor_step(void)
 {
     if (!world.calm && world.episode_count < EPISODES_MAX && sim_chance(30)) {
         bool storm = sim_chance(250);
-        world.episodes[world.episode_count++] = (struct episode){.left = 2 + (uint32_t)sim_random(4),
-            .storm = storm,
-            .switches = !storm && sim_chance(500)};
+        world.episodes[world.episode_count++] = (struct episode){
+            .left = 2 + (uint32_t)sim_random(4), .storm = storm, .switches = !storm && sim_chance(500)};
         world.episodes[world.episode_count - 1].fades = storm && sim_chance(500);
     }
     for (struct episode *episode = world.episodes; episode < world.episodes + world.episode_count;
@@ -641,8 +640,7 @@ static void device_step(struct device *device)
 static void step(void *context, uint64_t argument)
 {
     sim_after(STEP_US, NULL, step, context, argument);
-    bool ready = orders_done(world.orders),
-         subscribed = true;
+    bool ready = orders_done(world.orders), subscribed = true;
     for (uint32_t i = 0; i < DEVICES; i++) {
         ready = orders_done(world.devices[i].orders) && ready;
         subscribed = subscribed && (world.devices[i].subscribed || i == ABSENT);

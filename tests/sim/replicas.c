@@ -16,6 +16,7 @@
 #include "tests/sim/allocations.h"
 #include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
+#include "tests/sim/counters.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/history.h"
 #include "tests/sim/holder.h"
@@ -39,6 +40,33 @@
     700000u /* a leader may grant leases after another one is there: 500 ms, and what clocks differ */
 #define AHEAD_MS_MAX (SIM_SKEW_MS_MAX + WP_CLOCK_AHEAD_MS_MAX) /* of leader time */
 #define LEASE_US_MAX (WP_LEASE_MS * UINT64_C(1000) + 20000)
+
+SIM_CHECK(began_below, "I8-level-below", "a cluster begins below the floor, raises its level and then serves");
+SIM_CHECK(began_at_floor, "I8-level-floor", "a cluster serves at the floor, and is upgraded under faults");
+SIM_CHECK(began_at_top, "I8-level-top", "a cluster begins at the highest feature level");
+
+/* --- feature levels --- */
+
+static uint32_t lowest_level = WP_FEATURE_LEVEL_MAX;
+
+static void level_note(void)
+{
+    const struct wp_roster *roster = sim_roster_newest();
+    if (roster && roster->version > 0 && roster->feature_level < lowest_level) {
+        lowest_level = roster->feature_level;
+    }
+}
+
+void sim_replicas_levels_count(void)
+{
+    if (lowest_level < WP_FEATURE_LEVEL_FLOOR) {
+        sim_count(&began_below);
+    } else if (lowest_level < sim_cluster.last_level) {
+        sim_count(&began_at_floor);
+    } else if (lowest_level == WP_FEATURE_LEVEL_MAX) {
+        sim_count(&began_at_top);
+    }
+}
 
 /* --- entries --- */
 
@@ -170,6 +198,7 @@ int __wrap_wp_meta_group_apply(void *context, uint64_t index, uint64_t term, str
 {
     if (sim_effective()) {
         applied_note(WP_META_GROUP, index, term, entry);
+        level_note();
     }
     sim_allocations_applying(context);
     int error = __real_wp_meta_group_apply(context, index, term, entry, ours);

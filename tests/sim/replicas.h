@@ -17,5 +17,7 @@ uint64_t sim_replicas_epoch(const char *user, const char *device, uint64_t *ret_
 const char *sim_replicas_unfinished(void);
 /* At the end: replicas that applied as much have the same state. */
 void sim_replicas_compare(void);
+/* At the end: counts how the run began, by the lowest feature level that its roster has had. */
+void sim_replicas_levels_count(void);
 
 #endif

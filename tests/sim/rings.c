@@ -146,7 +146,7 @@ static void setup_plan(void)
     }
 }
 
-/* A router refuses a command until it has heard of the upgrade, and while its disk is full. */
+/* A router refuses a command while its disk is full. */
 static bool order_done(struct sim_order *order)
 {
     if (sim_order_pursue(order) && order->error == WP_E_NO_SPACE) {

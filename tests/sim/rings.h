@@ -16,7 +16,7 @@ void sim_rings_begin(bool present);
 bool sim_rings_present(void);
 /* Each sender has its own bit, and anybody else 0. */
 uint32_t sim_rings_sender_bit(const char *user);
-/* Whether it is set up, or has to wait for the upgrade. */
+/* Whether it is set up. */
 bool sim_rings_ready(void);
 /* After each entry that a replica has applied. */
 void sim_rings_look(const struct wp_machine *machine, bool is_leader);

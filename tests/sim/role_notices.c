@@ -1,5 +1,6 @@
 /* A notice is read from its envelope, as a device would read it. The ward's phones fetch one lane at a time,
- * from a view that may be stale, so they show notices late, in any order of lanes, and after their removal. */
+ * from a view that may be stale, so they show notices late, in any order of lanes, and after their removal.
+ */
 #include "tests/sim/role_notices.h"
 
 #include <stdlib.h>
@@ -10,6 +11,7 @@
 #include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/counters.h"
+#include "tests/sim/entries.h"
 #include "tests/sim/ports.h"
 #include "tests/sim/rota.h"
 #include "tests/sim/ward.h"
@@ -57,25 +59,15 @@ static struct notice *notice_find(int place, uint32_t lane, uint64_t sequence)
     return NULL;
 }
 
-static const char *property_find(const Wp__Header *header, const char *name)
-{
-    for (size_t i = 0; i < header->n_properties; i++) {
-        if (strcmp(header->properties[i]->name, name) == 0) {
-            return header->properties[i]->value;
-        }
-    }
-    return "";
-}
-
 static void notice_add(struct notice notice, struct wp_slice packed)
 {
     Wp__Envelope *envelope = wp__envelope__unpack(NULL, packed.size, packed.data);
     WP_ASSERT(envelope && envelope->header);
-    const char *kind = property_find(envelope->header, "wp-notice");
+    const char *kind = sim_header_property(envelope->header, "wp-notice");
     if (strcmp(kind, "role") == 0 || strcmp(kind, "role-ended") == 0) {
         WP_ASSERT(notices.count < NOTICES_MAX);
-        notice.role = strcmp(property_find(envelope->header, "wp-notice-role"), roles[0]) != 0;
-        notice.until_ms = strtoull(property_find(envelope->header, "wp-notice-until"), NULL, 10);
+        notice.role = strcmp(sim_header_property(envelope->header, "wp-notice-role"), roles[0]) != 0;
+        notice.until_ms = strtoull(sim_header_property(envelope->header, "wp-notice-until"), NULL, 10);
         notices.queued[notices.count++] = notice;
     }
     wp__envelope__free_unpacked(envelope, NULL);

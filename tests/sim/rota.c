@@ -35,6 +35,7 @@
 #define REROUTES_MAX 4U /* A choice, the fallback, the last resort, and the fallback in its place. */
 #define KEYS_MAX 512U
 #define REPLACEMENT_HELD_MS 60000U /* It keeps its text for the readers of the pages before it. */
+#define FOLLOW_MS (12 * UINT64_C(3600000))
 #define SHIFTS 4U
 #define LONG_SHIFT_MS 3600000U
 
@@ -74,6 +75,7 @@ struct sent {
     uint64_t since_ms, delays_ms; /* When a page that it replaces began (0: none), and the delays so far. */
     uint32_t reached, targets;    /* Users and TARGETS whose turn has come. */
     uint32_t given, declined, former_holders;
+    uint32_t added, overtaken; /* Who got a turn while it was open; who of them had nothing when it ended. */
     bool stat, expires, vacant, routed;
     bool began_vacant;
     bool awaits_delivery; /* Below STAT, it goes on until a device has it, and I45 checks who is shown it. */
@@ -272,6 +274,30 @@ static void created_note(uint32_t role, uint64_t created_ms, uint32_t generation
     rota.roles[role].created_ms = created_ms;
 }
 
+/* Whether the home may keep the text of this queued page for the role's next holder. It does so for a
+ * person's page below STAT, until the asker has finished, which the ward's never do. Only devices pass on the
+ * text of a homeless page. */
+static bool follows_role(const struct wp_machine *machine, const struct wp_page *page)
+{
+    const struct sim_page *sent = sim_page_find(page->head.id);
+    if (!sent || !sent->to_role || !sent->from_person || !sim_page_awaits_opening(sent)) {
+        return false;
+    }
+    return machine->shard == sent->home && page->state == WP_PAGE_ROUTED && !page->status.is_homeless &&
+           machine->time_ms < page->head.time_ms + FOLLOW_MS;
+}
+
+/* The shard has the page's held parts. */
+static void held_check(const struct wp_machine *machine, const struct wp_page *page)
+{
+    bool may_replace = page->head.alert_order && page->state != WP_PAGE_RECALLED &&
+                       machine->time_ms < page->head.time_ms + REPLACEMENT_HELD_MS;
+    if (!wp_page_open(page->state) && !may_replace && !follows_role(machine, page)) {
+        sim_breach("I41", "shard %u keeps the held parts of page %s, which has ended", machine->shard,
+            sim_id_text(page->head.id));
+    }
+}
+
 void sim_rota_look(const struct wp_machine *machine)
 {
     if (!rota.present) {
@@ -294,13 +320,7 @@ void sim_rota_look(const struct wp_machine *machine)
     }
     for (const struct wp_held_text *held = LIST_FIRST(&machine->traces.held); held;
         held = LIST_NEXT(held, link)) {
-        const struct wp_page *page = &held->trace->page;
-        bool may_replace =
-            page->head.alert_order && machine->time_ms < page->head.time_ms + REPLACEMENT_HELD_MS;
-        if (!wp_page_open(page->state) && !may_replace) {
-            sim_breach("I41", "shard %u keeps the held parts of page %s, which has ended", machine->shard,
-                sim_id_text(page->head.id));
-        }
+        held_check(machine, &held->trace->page);
     }
 }
 
@@ -435,7 +455,7 @@ static void pass_over_check(const struct sent *sent, const char *holder)
 {
     sim_count(&i40_holder);
     int place = sim_ward_place(wp_text_slice(holder));
-    if (!is_able(sent, place) || (sim_screens_is_unreadable(sent->id, place))) {
+    if (!is_able(sent, place) || sim_screens_is_unreadable(sent->id, place)) {
         return;
     }
     if (sent->expires || sim_cluster.mailbox_messages_max < SIM_MAILBOX_ROOMY) {
@@ -519,6 +539,20 @@ static void team_round_note(const struct wp_machine *machine, const struct wp_pa
     sim_screens_round(page->head.id, shards);
 }
 
+/* A shard serves a new holder at the end of the entry, or after it has waited for a resend. */
+static void holders_note(const struct wp_machine *machine, struct sent *sent, const struct wp_page *page,
+    const struct wp_step *step)
+{
+    if (step->kind == WP_STEP_ADDED && wp_page_open(page->state)) {
+        sent->added |= sim_ward_bit(step->name);
+    }
+    for (int place = 0; step->kind == WP_STEP_ROUTED && place < SIM_WARD_NURSES; place++) {
+        if (wp_machine_user(machine, wp_text_slice(sim_ward_user(place)))) {
+            sent->overtaken |= sent->added & ~sent->given & 1U << place;
+        }
+    }
+}
+
 typedef int trace_store_fn(struct wp_machine *, struct wp_trace *, const struct wp_step *);
 trace_store_fn __real_wp_trace_store, __wrap_wp_trace_store;
 int __wrap_wp_trace_store(struct wp_machine *machine, struct wp_trace *trace, const struct wp_step *step)
@@ -533,20 +567,19 @@ int __wrap_wp_trace_store(struct wp_machine *machine, struct wp_trace *trace, co
         sim_entry_count(&i41_deleted, trace->page.head.id);
     }
     if (step->kind == WP_STEP_ACCEPTED || step->kind == WP_STEP_ADDED || step->kind == WP_STEP_FORWARDED) {
-        struct wp_page_head head = trace->page.head;
-        turn_note(&head, step->name);
+        turn_note(&trace->page.head, step->name);
     }
     if (rota.present && step->kind == WP_STEP_COVER && trace->page.addressing->has_members) {
         team_round_note(machine, &trace->page);
-    }
-    if (step->kind == WP_STEP_RETURNED && sim_effective()) {
-        sim_screens_return(trace->page.head.id);
     }
     if (sent && (step->kind == WP_STEP_DECLINED || step->kind == WP_STEP_NOTICE_ACKNOWLEDGED)) {
         sent->declined |= sim_ward_bit(step->name);
     }
     if (rota.present && step->kind == WP_STEP_STARTED && trace->page.head.alert_order) {
         sim_screens_start(trace->page.head.id, sim_elapsed_ms(machine, trace->page.head.time_ms));
+    }
+    if (sent && sim_entry_is_new(machine)) {
+        holders_note(machine, sent, &trace->page, step);
     }
     if (sent && step->kind == WP_STEP_REMOVED && step->round == 0) {
         sent->former_holders |= sim_ward_bit(step->name);
@@ -558,10 +591,10 @@ int __wrap_wp_trace_store(struct wp_machine *machine, struct wp_trace *trace, co
     return __real_wp_trace_store(machine, trace, step);
 }
 
-bool sim_rota_former_holder(const uint8_t *id, int place)
+bool sim_rota_end_overtook(const uint8_t *id, int place)
 {
     const struct sent *sent = sent_find(id);
-    return sent && sent->former_holders >> place & 1;
+    return sent && sent->overtaken >> place & 1;
 }
 
 bool sim_rota_reached_team(const uint8_t *id)

@@ -13,8 +13,8 @@ char *sim_rota_choose(void);
 void sim_rota_step(bool calm);
 /* After each entry that a replica has applied. */
 void sim_rota_look(const struct wp_machine *machine);
-/* Whether the user has left the role while this message to it was open. */
-bool sim_rota_former_holder(const uint8_t *id, int place);
+/* Whether the nurse's shard ended this page below STAT between making her its holder and serving her. */
+bool sim_rota_end_overtook(const uint8_t *id, int place);
 /* Whether this message to a role has gone to a team, as one of the role's steps. */
 bool sim_rota_reached_team(const uint8_t *id);
 /* Whether the role had no holder when it accepted this message. */

@@ -202,20 +202,23 @@ static void phases(const struct sim_options *options, uint32_t users)
     sim_counters_tally(sim_stat_unfinished);
     sim_counters_tally(sim_stat_unanswered);
     sim_counters_tally(sim_unreached_unfinished);
-    sim_counters_tally(sim_openings_unfinished);
     sim_counters_tally(sim_recall_unfinished);
     sim_replicas_compare();
+    sim_replicas_levels_count();
     sim_throttle_check();
 }
 
-/* Half of the clusters begin at the floor, and are upgraded under faults. One in eight begins below it. */
+/* Half of the clusters begin at the floor, and are upgraded under faults. One in eight begins below the
+ * floor, and has to raise itself. `only` is the level of the whole run, or 0. */
 static void levels_choose(uint32_t only)
 {
     uint64_t eighth = sim_random(8);
-    sim_cluster.last_level = only ? only : WP_FEATURE_LEVEL_MAX;
-    sim_cluster.first_level = sim_cluster.level = !only && eighth < 4 ? WP_FEATURE_LEVEL_FLOOR : sim_cluster.last_level;
-    if (!only && eighth == 4) {
-        sim_cluster.first_level = WP_FEATURE_LEVEL_MIN + (uint32_t)sim_random(WP_FEATURE_LEVEL_FLOOR - WP_FEATURE_LEVEL_MIN);
+    sim_cluster.first_level = sim_cluster.level = sim_cluster.last_level = only ? only : WP_FEATURE_LEVEL_MAX;
+    if (!only && eighth < 4) {
+        sim_cluster.first_level = sim_cluster.level = WP_FEATURE_LEVEL_FLOOR;
+    } else if (!only && eighth == 4) {
+        sim_cluster.first_level =
+            WP_FEATURE_LEVEL_MIN + (uint32_t)sim_random(WP_FEATURE_LEVEL_FLOOR - WP_FEATURE_LEVEL_MIN);
     }
 }
 

@@ -15,6 +15,7 @@
 #include "tests/sim/chronicle.h"
 #include "tests/sim/clocks.h"
 #include "tests/sim/counters.h"
+#include "tests/sim/entries.h"
 #include "tests/sim/keys.h"
 #include "tests/sim/staff.h"
 #include "tests/sim/stat.h"
@@ -40,8 +41,9 @@ SIM_HAZARD(member_without_text, "member-without-text",
 struct content {
     struct sim_sight *sight; /* Of the page that it is, or that it is a notice of. */
     bool is_notice, is_plain;
-    bool is_call;                      /* It is for a cover, or for a reader of an earlier page. */
-    uint32_t missed;                   /* Whom it names for not having opened a correction. */
+    bool is_status;  /* A status only updates a page that the phone has, so it is not shown as a notice. */
+    bool is_call;    /* It is for a cover, or for a reader of an earlier page. */
+    uint32_t missed; /* Whom it names for not having opened a correction. */
     bool is_for_reader, is_for_holder; /* Of a replaced page, and of a role or its step. */
     bool replaces_copy;                /* It tells a recipient that their own copy cannot be shown. */
     bool is_late; /* It is for a reader, and comes after the minute for which a replacement keeps its text. */
@@ -98,16 +100,6 @@ static struct owner *owner_get(int place)
     return owners[place];
 }
 
-static const char *property_of(const Wp__Header *header, const char *name)
-{
-    for (size_t i = 0; i < header->n_properties; i++) {
-        if (strcmp(header->properties[i]->name, name) == 0) {
-            return header->properties[i]->value;
-        }
-    }
-    return "";
-}
-
 static uint32_t missed_read(const Wp__Envelope *envelope)
 {
     static const char before[] = "corrected a page that ";
@@ -127,15 +119,16 @@ static void content_read(
     struct content *content, const Wp__Envelope *envelope, const char *user, uint64_t now_ms)
 {
     const Wp__Header *header = envelope->header;
-    const char *notice = property_of(header, "wp-notice");
+    const char *notice = sim_header_property(header, "wp-notice");
     uint8_t id[WP_UUID_SIZE];
-    const char *reason = property_of(header, "wp-notice-reason");
-    const char *about = property_of(header, "wp-notice-id");
+    const char *reason = sim_header_property(header, "wp-notice-reason");
+    const char *about = sim_header_property(header, "wp-notice-id");
     if (wp_uuid_parse(wp_text_slice(about), id)) {
         memcpy(id, header->message_id.data, WP_UUID_SIZE);
     }
     content->sight = sight_get(id);
     content->is_notice = notice[0];
+    content->is_status = strcmp(notice, "status") == 0;
     content->is_plain = !content->is_notice && header->sealing == WP__SEALING__PLAIN;
     content->is_for_reader = strcmp(notice, "replacement") == 0;
     content->is_for_holder = strcmp(notice, "message") == 0;
@@ -150,7 +143,8 @@ static void content_read(
         char text[64]; /* The first number in it is the count. */
         snprintf(text, sizeof text, "%.*s", (int)envelope->body.len, (const char *)envelope->body.data);
         content->sight->count = (uint32_t)strtoul(text + strcspn(text, "0123456789"), NULL, 10);
-        snprintf(content->sight->sender, WP_ADDRESS_SIZE, "%s", property_of(header, "wp-notice-sender"));
+        snprintf(
+            content->sight->sender, WP_ADDRESS_SIZE, "%s", sim_header_property(header, "wp-notice-sender"));
     }
     size_t size = strlen(user);
     for (size_t i = 0; i < envelope->n_key_parts; i++) {
@@ -207,7 +201,7 @@ int __wrap_wp_mailbox_append(struct wp_machine *machine, struct wp_mailbox *mail
         wp__envelope__free_unpacked(unpacked, NULL);
         keys_give(content, place);
         content->sight->called |= (uint32_t)content->is_call << place;
-        if (!content->sight->queued_us[place]) {
+        if (!content->sight->queued_us[place] && !content->is_status) {
             content->sight->queued_us[place] = sim_now_us();
         }
     }
@@ -217,8 +211,6 @@ int __wrap_wp_mailbox_append(struct wp_machine *machine, struct wp_mailbox *mail
 void sim_screens_seal(const uint8_t *id, const uint64_t held[SIM_WARD_USERS], uint32_t fanned_out)
 {
     struct sim_sight *sight = sight_get(id);
-    if (!sight->is_sealed) {
-    }
     for (int place = 0; place < SIM_WARD_USERS; place++) {
         sight->held[place] = sight->is_sealed ? sight->held[place] & held[place] : held[place];
     }
@@ -246,11 +238,6 @@ void sim_screens_round(const uint8_t *id, uint32_t shards)
 {
     struct sim_sight *sight = sight_get(id);
     sight->has_early_round = sight->has_early_round || !(sight->text_shards & shards);
-}
-
-void sim_screens_return(const uint8_t *id)
-{
-    sight_get(id)->is_returned = true;
 }
 
 static bool has_stored_text(const struct owner *owner, const struct item *item)
@@ -297,6 +284,9 @@ void sim_screens_store(int place, uint32_t phone, uint64_t key_id, Wp__Lane lane
     struct item item = {.content = &owner->mailbox[lane][sequence], .phone = phone};
     struct sim_sight *sight = item.content->sight;
     WP_ASSERT(sight && owner->item_count < ITEMS_MAX);
+    if (item.content->is_status) {
+        return;
+    }
     item.has_text = item.content->is_plain;
     for (uint32_t i = 0; i < item.content->key_count; i++) {
         item.has_text = item.has_text || item.content->key_ids[i] == key_id;

@@ -1,6 +1,7 @@
 /* What the ward's phones have stored, and what their owners have been shown (ward.h). A phone knows only the
  * envelopes in its mailbox and its own key. A person is shown a message later, or never if the phone is lost
- * first. Sets of users have a bit for each place in the ward, and sets of phones one for each number. */
+ * first. A page's status counts neither as its text nor as a notice. Sets of users have a bit for each place
+ * in the ward, and sets of phones one for each number. */
 #ifndef WP_SIM_SCREENS_H
 #define WP_SIM_SCREENS_H
 
@@ -30,7 +31,6 @@ struct sim_sight {
     bool lost_text;                 /* A late reader found the text of this ended replacement erased. */
     bool has_early_round;           /* A round began before its home had heard from a shard with the text. */
     uint32_t early;                 /* Despite their key part, they got a mere notice of such a round. */
-    bool is_returned;               /* Its home has ended it for want of a successor. */
 };
 
 /* What a person knows of a page from one phone. */
@@ -48,8 +48,6 @@ void sim_screens_hold(const uint8_t *id, uint32_t shard);
 void sim_screens_start(const uint8_t *id, uint64_t elapsed_ms);
 /* The page's home begins a round, and has heard from these shards. */
 void sim_screens_round(const uint8_t *id, uint32_t shards);
-/* The page's home has given it up. */
-void sim_screens_return(const uint8_t *id);
 /* The phone stores the message at this position of its mailbox. A notice must bring the text if every batch
  * had a held part for the phone, unless it takes the place of a copy that was fanned out, or the text has yet
  * to reach the home (I45). That text must follow (unreached.c). */

@@ -177,8 +177,7 @@ static void on_published(const struct wp_connection_event *event)
     sim_trace("page %td is answered %s", page - sender.pages, wp_error_slug(event->error));
     page->open--;
     if (event->error) {
-        if (event->error != WP_E_ID_IN_FUTURE &&
-            wp_error_class(event->error) != WP_CLASS_RETRY) {
+        if (event->error != WP_E_ID_IN_FUTURE && wp_error_class(event->error) != WP_CLASS_RETRY) {
             sim_breach("I60", "page %td is refused: %s", page - sender.pages, wp_error_slug(event->error));
         }
         return;

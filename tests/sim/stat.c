@@ -200,7 +200,7 @@ static bool is_shown_outside(const struct page *page, const char *person)
 static void answer_pursue(void *context, uint64_t argument)
 {
     struct page *page = context;
-    if (!page->order && (is_shown_outside(page, page->person))) {
+    if (!page->order && is_shown_outside(page, page->person)) {
         page->order = sim_order_create();
         page->order->name = page->person;
         page->order->command = WP_COMMAND_ACKNOWLEDGE;
@@ -296,8 +296,8 @@ static struct page *page_watch(
     at_risk =
         at_risk || (message && message->raises && !message->team); /* It may share that one's deadline. */
     bool watched = !at_risk && sim_effective() && (header->lane == WP__LANE__STAT || header->alert.len > 0) &&
-                   strcmp(header->sender, header->recipient) != 0 &&
-                   !sim_recall_sends(header->sender) && !sim_rings_sender_bit(header->sender);
+                   strcmp(header->sender, header->recipient) != 0 && !sim_recall_sends(header->sender) &&
+                   !sim_rings_sender_bit(header->sender);
     struct page *page = watched ? page_find(header->message_id.data) : NULL;
     if (watched && !page && page_count < PAGES_MAX) {
         page = page_add(machine, header, accepted_ms);
@@ -390,7 +390,6 @@ static bool may_be_vacant(const struct wp_machine *machine, const struct page *p
     }
     bool expired = page->ttl_ms && has_waited(machine, page, page->ttl_ms);
     return (place >= 0 && page->passers >> place & 1) || page->refused || expired || !mailbox ||
-
            shards[machine->shard].unusable[mailbox->number - 1] >= page->accepted_index;
 }
 
@@ -584,11 +583,9 @@ const char *sim_stat_unfinished(void)
 static bool has_reached_end(const struct page *page)
 {
     const struct sim_sight *sight = sim_screens_sight(page->id);
-    uint32_t viewers = sight->viewers;
-    viewers &= sight->readers | ~sight->keyed;
+    uint32_t viewers = sight->viewers & (sight->readers | ~sight->keyed);
     bool has_last_resort = sim_ward_on_duty(SIM_WARD_LAST_RESORT, page->accepted_us);
-    bool has_fallback =
-        !page->skips_fallback && sim_ward_on_duty(SIM_WARD_FALLBACK, page->accepted_us);
+    bool has_fallback = !page->skips_fallback && sim_ward_on_duty(SIM_WARD_FALLBACK, page->accepted_us);
     if (has_last_resort || has_fallback) {
         sim_tally(&i18_last_resort, page->id);
     }
@@ -683,8 +680,7 @@ const char *sim_stat_unanswered(void)
 const char *sim_stat_stranded(void)
 {
     for (const struct page *page = pages; page < pages + page_count; page++) {
-        if (!page->is_stat || !page->for_nurse || page->to.kind != WP_ADDRESS_USER ||
-            page->ended_at) {
+        if (!page->is_stat || !page->for_nurse || page->to.kind != WP_ADDRESS_USER || page->ended_at) {
             continue;
         }
         int place = sim_ward_place(wp_text_slice(page->to.name));

@@ -61,8 +61,7 @@ static bool is_untaken(const struct sim_page *page)
 static bool has_reader_as_holder(const struct sim_page *page)
 {
     const struct sim_sight *sight = sim_screens_sight(page->id);
-    return page->to_role &&
-           sight->holders & sight->called & sim_staff_present(page->address, page->sent_us);
+    return page->to_role && sight->holders & sight->called & sim_staff_present(page->address, page->sent_us);
 }
 
 static void deadline_check(const struct wp_machine *machine, struct sim_page *page, uint64_t gap_ms)
@@ -143,7 +142,6 @@ static uint32_t owners_of(const struct sim_page *page)
     bool counts_openers = page->lane == WP__LANE__URGENT && !page->is_update;
     for (const struct sim_page *earlier = page->earlier; earlier; earlier = earlier->earlier) {
         owners |= earlier->owners;
-        counts_openers = counts_openers;
         if (counts_openers) {
             owners |= sim_openings_reported(earlier);
         }
@@ -154,20 +152,13 @@ static uint32_t owners_of(const struct sim_page *page)
 /* The owners who have not opened this urgent correction. */
 static uint32_t owners_missed(const struct sim_page *page)
 {
-    const struct sim_sight *sight = sim_screens_sight(page->id);
     if (page->lane != WP__LANE__URGENT || page->is_plain) {
         return 0;
     }
     return owners_of(page) & ~sim_openings_possible(page);
-    if (sight->deputies) {
-        return 0;
-    }
-    return owners_of(page) & ~sight->holders;
 }
 
-/* The nurses who are off duty, and have not opened this urgent page. The holder of its role counts as on
- * duty.
- */
+/* The nurses who are off duty, and have not opened this urgent page. Its role's holder counts as on duty. */
 static uint32_t off_duty_missed(const struct sim_page *page)
 {
     if (page->lane != WP__LANE__URGENT || page->is_plain || !page->has_deadline) {
@@ -184,8 +175,8 @@ static uint32_t off_duty_missed(const struct sim_page *page)
  * somebody has seen, only under the default policy, and only with a nurse who is on duty. */
 static uint32_t keepers_of(const struct sim_page *page)
 {
-    bool must_be_opened = page->lane == WP__LANE__URGENT && !page->is_plain &&
-                          (page->reroutes_unopened || owners_missed(page));
+    bool must_be_opened =
+        page->lane == WP__LANE__URGENT && !page->is_plain && (page->reroutes_unopened || owners_missed(page));
     if (must_be_opened) {
         return sim_openings_possible(page) & SIM_NURSES;
     }
@@ -200,8 +191,7 @@ static bool has_arrived(const struct sim_page *page)
     return sim_screens_sight(page->id)->addressees & keepers_of(page) && !is_late && !owners_missed(page);
 }
 
-/* Whose turn has come. The sender does not hear of a new holder who has the page already. A page that
- * was sent just before the upgrade may have been accepted after it. */
+/* Whose turn has come. The sender does not hear of a new holder who has the page already. */
 static uint32_t turns_of(const struct sim_page *page)
 {
     if (page->to_team) {
@@ -296,8 +286,8 @@ static const char *count_fault(const char *sender)
 /* Who took an earlier STAT, and has not opened this correction of it, which has ended. */
 static uint32_t takers_missed(const struct sim_page *page)
 {
-    if (page->lane != WP__LANE__STAT || !page->ended_us || page->later ||
-        page->is_recalled || page->is_replaced || page->is_update) {
+    if (page->lane != WP__LANE__STAT || !page->ended_us || page->later || page->is_recalled ||
+        page->is_replaced || page->is_update) {
         return 0;
     }
     return owners_of(page) & ~sim_openings_possible(page);

@@ -43,6 +43,8 @@
 #define GRANT_LIFE_MS 3600000U
 #define PEOPLE (((1U << SIM_WARD_USERS) - 1) & ~(1U << SIM_WARD_DISPLAY))
 
+SIM_CHECK(i46_act, "I46-act", "the home of a page below STAT accepts a Take or a Can't as an act");
+
 struct phone {
     char name[16];
     uint32_t number;
@@ -115,8 +117,6 @@ static struct {
 
 static char teams[TEAMS][8] = {"ward-0", "ward-1"};
 static uint8_t any_signed[] = {0x0a, 1, 's'};
-/* Its body has Prekey.opens_held, reports_pages and sends_acts. */
-static uint8_t current_prekey[] = {0x0a, 6, 4 << 3, 1, 6 << 3, 1, 7 << 3, 1};
 
 /* An attempt may fire long after the order was answered. */
 static const char *name_keep(const char *name)
@@ -257,7 +257,7 @@ static bool phone_step(struct user *user, struct phone *phone)
         command.user = user->name;
         command.device = phone->name;
         command.number = phone->number;
-        command.prekey = wp_lend_bytes(current_prekey, sizeof current_prekey);
+        command.prekey = sim_order_prekey();
         user_order(user, WP_COMMAND_PREKEYS_PUT, &command.base);
     } else if (nurse && !phone->acknowledges) {
         Wp__CommandSubscribe command = WP__COMMAND_SUBSCRIBE__INIT;
@@ -293,6 +293,36 @@ static struct phone *screen_phone(struct user *user, struct sim_screen screen)
     return phone;
 }
 
+/* The act has no text, and its person has the newest status, so no other act overtakes a Take. */
+static void act_order(struct user *user, struct phone *phone, struct sim_page *page, Wp__Act__Kind kind)
+{
+    uint8_t id[WP_UUID_SIZE], body[256];
+    sim_random_bytes(id, sizeof id);
+    Wp__Reference reference = WP__REFERENCE__INIT;
+    Wp__PageAsk asked = WP__PAGE_ASK__INIT;
+    reference.id = asked.id = wp_lend_bytes(page->id, WP_UUID_SIZE);
+    reference.sender = asked.sender = page->sender;
+    asked.address = page->address;
+    Wp__Act act = WP__ACT__INIT;
+    act.page = &reference;
+    act.id = wp_lend_bytes(id, sizeof id);
+    act.person = user->name;
+    act.kind = kind;
+    act.basis = UINT32_MAX;
+    Wp__Signed item = WP__SIGNED__INIT;
+    Wp__SignedAct signed_act = WP__SIGNED_ACT__INIT;
+    Wp__ActAsk ask = WP__ACT_ASK__INIT;
+    Wp__CommandAct command = WP__COMMAND_ACT__INIT;
+    item.body = wp_lend_bytes(body, wp__act__pack(&act, body));
+    signed_act.act = &item;
+    ask.page = &asked;
+    ask.act = &signed_act;
+    command.user = user->name;
+    command.device = phone->name;
+    command.message = &ask;
+    user->order = sim_ward_order(page->to, WP_COMMAND_ACT, &command.base);
+}
+
 static void nurse_answer(struct user *user, struct sim_screen screen)
 {
     if (ward.calm || !screen.id) {
@@ -320,7 +350,9 @@ static void nurse_answer(struct user *user, struct sim_screen screen)
     acknowledge.device = decline.device = phone->name;
     acknowledge.message = decline.message = &ask;
     bool acknowledges = sim_chance(600);
-    if (acknowledges) {
+    if (page && page->is_answered_by_acts) {
+        act_order(user, phone, page, acknowledges ? WP__ACT__KIND__TAKE : WP__ACT__KIND__DECLINE);
+    } else if (acknowledges) {
         user_order(user, WP_COMMAND_ACKNOWLEDGE, &acknowledge.base);
     } else {
         user_order(user, WP_COMMAND_DECLINE, &decline.base);
@@ -662,8 +694,7 @@ static void user_step(struct user *user)
         user_order(user, WP_COMMAND_DEVICE_ADD, &command.base);
     } else if (place_of(user) != SIM_WARD_PORTER && (view->phone_count == 0 || user->granted)) {
         enrolment_step(user, NULL);
-    } else if (is_away(user) && view->phones[0].has_prekey &&
-               (view->phones[0].acknowledges)) {
+    } else if (is_away(user) && view->phones[0].has_prekey && view->phones[0].acknowledges) {
         mailbox_fill(user);
     } else if (nurse && !ward.calm && !is_away(user) && sim_chance(ward.is_steady ? 2 : 15)) {
         nurse_change(user);
@@ -750,7 +781,7 @@ static void recent_take_back(Wp__ReceiptState state)
     }
 }
 
-/* A router refuses the command until it has heard of the upgrade, and while its disk is full. */
+/* A router refuses the command while its disk is full. */
 static bool is_fallback_named(void)
 {
     return ward.fallback_order && !ward.fallback_order->error;
@@ -925,8 +956,6 @@ static void lab_send(void)
     if (corrected) {
         header->lane = sim_chance(400) ? WP__LANE__STAT : WP__LANE__URGENT;
         header->is_update = sim_chance(150);
-    } else if (corrected) {
-        header->lane = WP__LANE__URGENT;
     } else if (sim_rota_present() && sim_chance(250)) {
         header->lane = (Wp__Lane)sim_random(2);
     }
@@ -946,7 +975,7 @@ static void lab_send(void)
     }
 }
 
-/* The laboratory's staff page people below STAT. Some messages are replies, or come from release 0.4.0. */
+/* The laboratory's staff page people below STAT. Some messages are replies, or state no purpose. */
 static void person_send(void)
 {
     Wp__Header *header = page_begin(SIM_WARD_SENDER, 50);
@@ -1010,6 +1039,9 @@ static void step(void *context, uint64_t argument)
             sim_breach(
                 "I18", "%s cannot answer a page on their phone: %s", user->name, wp_error_slug(order->error));
         }
+        if (order && order->command == WP_COMMAND_ACT && !order->error) {
+            sim_count(&i46_act);
+        }
         user_step(user);
     }
     if (is_idle(&ward.operator) && !ward.calm) {
@@ -1022,6 +1054,7 @@ static void step(void *context, uint64_t argument)
         sim_counters_tally(sim_stat_stranded);
         sim_counters_tally(sim_rota_unfinished);
         sim_counters_tally(sim_role_notices_untrue);
+        sim_counters_tally(sim_openings_unfinished);
         ward.leaving = true;
     }
 }
@@ -1138,7 +1171,7 @@ static void phones_narrate(const struct user *user)
 }
 
 /* `before` has the phones that were usable after the previous entry. */
-static void phones_note(struct user *user, uint64_t before)
+static void phones_note(struct user *user, uint64_t before, uint32_t level)
 {
     const struct view *view = &user->view;
     bool has_prekey = false, lacks_prekey = false;
@@ -1152,7 +1185,8 @@ static void phones_note(struct user *user, uint64_t before)
     if (view->full || lacks_prekey || phones_usable(view) != before) {
         user->changed_us = sim_now_us();
     }
-    if (lacks_prekey && !has_prekey) {
+    if (lacks_prekey && !has_prekey &&
+        level < 7) { /* From that level, every phone counts as one that reports. */
         user->silent_us = UINT64_MAX;
     } else if (user->silent_us == UINT64_MAX) {
         user->silent_us = sim_now_us();
@@ -1257,7 +1291,7 @@ void sim_ward_look(const struct wp_machine *machine)
             sim_chronicle_name(user->name, "has a full mailbox");
         }
         view->full = messages >= sim_cluster.mailbox_messages_max;
-        phones_note(user, phones);
+        phones_note(user, phones, machine->level);
         if (view->full || view->phone_count == 0) {
             user->able_us = 0;
         } else if (!user->able_us) {
@@ -1293,8 +1327,7 @@ const char *sim_ward_unfinished(void)
     if (!lacks && ward.sender) {
         lacks = "a submit gets no answer";
     }
-    bool may_leave = ward.present;
-    for (int place = 0; may_leave && !lacks && place < SIM_WARD_NURSES; place++) {
+    for (int place = 0; ward.present && !lacks && place < SIM_WARD_NURSES; place++) {
         lacks = ward.users[place].view.deactivated ? NULL : "a nurse does not leave";
     }
     return lacks;

@@ -2,11 +2,11 @@
  * teams and covers change, and STAT messages are read, acknowledged, declined, ignored or closed. A display
  * is in its teams. In most runs the desk is the last resort, and in half of them the office is the fallback.
  *
- * Pages in every lane also go to an unknown name and to a team without phones. Where
- * mailboxes are small, one nurse's is full. stat.c and unreached.c check the outcome.
+ * Pages in every lane also go to an unknown name and to a team without phones. Where mailboxes are small, one
+ * nurse's is full. stat.c and unreached.c check the outcome.
  *
- * Phones sleep and nurses overlook messages. People report what they open (openings.h),
- * and take pages. Forwards and replies need a real device, so only real phones make them (phones/). */
+ * Phones sleep and nurses overlook messages. People report what they open (openings.h), and take or decline
+ * pages. Forwards and replies need a real device, so only real phones make them (phones/). */
 #ifndef WP_SIM_WARD_H
 #define WP_SIM_WARD_H
 
@@ -34,7 +34,6 @@ int sim_ward_place(struct wp_slice user);
 uint32_t sim_ward_bit(const char *user);
 /* Whether the name may have had another holder. */
 bool sim_ward_has_left(int place);
-struct wp_page_head;
 /* Whether the desk has been the last resort, or the office the fallback, ever since this time, with a phone
  * and room in its mailbox. */
 bool sim_ward_on_duty(int place, uint64_t since_us);

@@ -78,8 +78,7 @@ static uint32_t covering(const char *address, uint64_t visited)
 
 bool sim_post_climbs(const struct sim_post *page)
 {
-    return sim_cluster.urgent_climbs && strcmp(page->lane, "urgent") == 0 &&
-           !page->is_from_system;
+    return sim_cluster.urgent_climbs && strcmp(page->lane, "urgent") == 0 && !page->is_from_system;
 }
 
 uint32_t sim_first_cover(const char *address)
