@@ -13,6 +13,7 @@
 #include "base/error.h"
 #include "proto/frame.h"
 #include "proto/mqtt/mqtt.h"
+#include "tests/unit/client/rig_home.h"
 
 #define CLUSTER 77u
 
@@ -23,7 +24,6 @@ struct rig *rig_create(void)
     assert_true(sodium_init() >= 0);
     rig->now_ms = 1800000000000;
     rig->folders = "/tmp";
-    rig->feature_level = WP_FEATURE_LEVEL_MAX;
     for (unsigned i = 0; i < RIG_NOBODIES_MAX; i++) {
         snprintf(rig->nobody[i], sizeof rig->nobody[i], "x%03u", i);
     }
@@ -78,6 +78,7 @@ void rig_destroy(struct rig *rig)
         json_decref(device->events);
         rig_folder_remove(device->folder);
     }
+    rig_home_free(rig);
     wp_buffer_free(&rig->issuer_packed);
     wp_arena_fini(&rig->arena);
     free(rig);
@@ -102,6 +103,9 @@ static void event_queue(struct rig_device *device, struct rig_event *event)
 static void box_add(
     struct rig_device *device, struct wp_connection_event *event, const void *bytes, size_t size)
 {
+    if (event->kind == WP_CONNECTION_MESSAGE) {
+        rig_home_delivery(device, &event->message);
+    }
     uint16_t place = (uint16_t)(device->box_size + 1);
     event->message.packet_id = event->receipt.packet_id = place;
     device->box = realloc(device->box, (device->box_size + 1) * sizeof *device->box);
@@ -127,7 +131,8 @@ static void box_send(struct rig_device *device, size_t place)
 
 void rig_queue(struct rig_device *device, struct wp_connection_event *event)
 {
-    box_add(device, event, event->message.body.data, event->message.body.size);
+    struct wp_slice body = event->kind == WP_CONNECTION_MESSAGE ? event->message.body : wp_slice(NULL, 0);
+    box_add(device, event, body.data, body.size);
     if (device->up) {
         box_send(device, device->box_size - 1);
     }
@@ -166,10 +171,7 @@ void rig_receipt(struct rig *rig, const char *sender, const uint8_t *id, const c
         event.receipt.person = wp_slice(person, strlen(person));
         event.receipt.error = wp_slice(error, strlen(error));
         event.receipt.time_ms = rig->now_ms;
-        box_add(device, &event, NULL, 0);
-        if (device->up) {
-            box_send(device, device->box_size - 1);
-        }
+        rig_queue(device, &event);
     }
 }
 
@@ -248,10 +250,7 @@ static void message_recall(struct rig_device *from, const char *user, const uint
                 .person = wp_text_slice(user)}};
         memcpy(event.receipt.id, id, WP_UUID_SIZE);
         if (!device->gone && strcmp(device->identity.user, from->identity.user) == 0) {
-            box_add(device, &event, NULL, 0);
-            if (device->up) {
-                box_send(device, device->box_size - 1);
-            }
+            rig_queue(device, &event);
         }
     }
 }
@@ -283,6 +282,7 @@ static void message_give(struct rig_device *from, const char *user,
         message->accepted_ms = rig->now_ms;
         message->sealing = WP__SEALING__DEVICE;
         message->body = wp_slice(NULL, packed.size);
+        message->team = wp_text_slice(publish->to_team ? publish->recipient : "");
         box_add(device, &event, packed.data, packed.size);
         struct rig_event *kept = device->box[device->box_size - 1].event;
         snprintf(kept->team, sizeof kept->team, "%s", publish->to_team ? publish->recipient : "");
@@ -349,6 +349,7 @@ static int submit(struct rig_device *from, const struct wp_connection_publish *p
     assert_true(rig->accepted_count < sizeof rig->accepted / sizeof rig->accepted[0]);
     memcpy(rig->accepted[rig->accepted_count].sender, sender, sizeof sender);
     memcpy(rig->accepted[rig->accepted_count++].id, publish->id, WP_UUID_SIZE);
+    rig_home_accept(from, publish, sealed);
     if (rig->accept) {
         rig->accept(from, publish, sealed);
     }
@@ -464,6 +465,9 @@ static int port_ask(void *context, const char *method, uint64_t number, struct w
         wp_buffer_free(&packed);
         return WP_OK;
     }
+    if (!rig->ask_error && verdict == RIG_PASS) {
+        verdict = rig_home_answer(device, method, question, &packed);
+    }
     if (rig->ask_error || verdict != RIG_PASS) {
         event.error = rig->ask_error ? rig->ask_error : verdict;
     } else if (strcmp(method, "plan") == 0) {
@@ -514,8 +518,6 @@ static int port_ask(void *context, const char *method, uint64_t number, struct w
     } else if (strcmp(method, "decline") == 0) {
         event.error = rig->decline_error;
         rig->declined_count += !event.error;
-    } else if (!strcmp(method, "act") || !strcmp(method, "page") || !strcmp(method, "link")) {
-        event.error = WP_E_NOT_FOUND;
     } else if (strcmp(method, "recall") == 0) {
         rig->recalled_count++;
     } else if (strcmp(method, "team") == 0) {
@@ -541,7 +543,7 @@ static int port_ask(void *context, const char *method, uint64_t number, struct w
             wp_schema_decode(&wp__prekeys_put__descriptor, question, &rig->arena, (ProtobufCMessage **)&put),
             WP_OK);
         prekeys_take(device, put, &state);
-        state.feature_level = rig->feature_level;
+        state.feature_level = WP_FEATURE_LEVEL_MAX;
         state.keep_days = rig->keep_days;
         wp_pack(&state.base, &packed);
     }
@@ -570,7 +572,10 @@ static int port_acknowledge(void *context, uint16_t packet_id)
                       memcmp(event->event.message.id, message->id, WP_UUID_SIZE) == 0);
         }
     }
-    if (first) {
+    if (first && delivery->has_link_receipt) {
+        const char *writer = (const char *)message->link.writer.data;
+        rig_receipt(device->rig, writer, message->link.id, "delivered", device->identity.user, "");
+    } else if (first) {
         char sender[WP_NAME_SIZE_MAX + 1];
         snprintf(
             sender, sizeof sender, "%.*s", (int)message->sender.size, (const char *)message->sender.data);

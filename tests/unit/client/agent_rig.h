@@ -1,6 +1,6 @@
-/* A cluster in one process for tests of the agent's core: users with devices, mailboxes, keys, receipts and
- * the rules of docs/developer/device.md, and devices that can be cut off or killed between any two things
- * that they say. Time stands still unless a test moves it. */
+/* A cluster in one process for tests of the agent's core: users with devices, mailboxes, keys, receipts,
+ * the rules of docs/developer/device.md and the homes of rig_home.h, at the current feature level. Devices
+ * can be cut off or killed between any two things that they say. Time stands still unless a test moves it. */
 #ifndef WP_TESTS_AGENT_RIG_H
 #define WP_TESTS_AGENT_RIG_H
 
@@ -26,6 +26,7 @@ struct rig_delivery {
     struct rig_event *event;
     bool done;
     bool sent;
+    bool has_link_receipt; /* It is a link, whose writer learns of its delivery. */
 };
 
 struct rig_device {
@@ -79,7 +80,7 @@ struct rig {
     char nobody[RIG_NOBODIES_MAX][16];
     bool nobodies_silent;           /* their shard has no leader: questions about them are not answered */
     const char *folders;            /* where homes of new devices are */
-    const Wp__Directory *directory; /* The answer to every search; NULL: the cluster is too old. */
+    const Wp__Directory *directory; /* The answer to every search; NULL: `not-found`. */
     int acknowledge_error;          /* The answer to the RPC `acknowledge`. */
     unsigned acknowledged_count;    /* How many succeeded; the last one follows. */
     uint8_t acknowledged_id[WP_UUID_SIZE];
@@ -87,8 +88,7 @@ struct rig {
     int team_error;                /* The answer to the RPC `team`. */
     int decline_error;             /* The answer to the RPC `decline`. */
     unsigned declined_count;       /* How many succeeded. */
-    uint32_t feature_level;        /* Told with the prekeys. */
-    uint32_t keep_days;            /* Likewise. */
+    uint32_t keep_days;            /* Told with the prekeys. */
     bool unreachable;              /* Every PUBACK has that warning. */
     uint8_t resends[WP_UUID_SIZE]; /* The last `wp-resends`. */
     /* Sees each question first. It returns the answer's error, RIG_SILENT or RIG_PASS. May be NULL. */
@@ -101,6 +101,8 @@ struct rig {
         struct rig_device *device, const char *method, struct wp_slice question, struct wp_buffer *out);
     bool (*is_member)(const char *user);
     unsigned recalled_count; /* RPCs `recall` that were answered. */
+    struct rig_page *pages;  /* Of rig_home.c, newest first. */
+    bool keeps_no_pages;     /* Homes answer `not-found`, so pages go on by letters between devices. */
     bool leader_changed;     /* So no recalled message can be called undelivered. */
 };
 

@@ -30,8 +30,8 @@ struct fake_cluster {
     int refusal;   /* Of every login; set with fake_refuse. */
     int confirmed; /* The refusal that the device last confirmed. */
     Wp__PrekeysState policy;
-    int upload_error; /* The answer to every upload of prekeys. */
-    unsigned logins;  /* With a valid token, whether refused or not. */
+    int upload_error;     /* The answer to every upload of prekeys. */
+    unsigned logins;      /* With a valid token, whether refused or not. */
     uint32_t token_level; /* Of the last one. */
 };
 

@@ -20,6 +20,14 @@ static inline int setup(void **state)
     return 0;
 }
 
+/* For tests of the rules of pages without a home. */
+static inline int homeless_setup(void **state)
+{
+    setup(state);
+    rig->keeps_no_pages = true;
+    return 0;
+}
+
 /* Takes the request. */
 static inline const json_t *ask(struct rig_device *device, json_t *request)
 {

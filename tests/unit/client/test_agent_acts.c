@@ -6,6 +6,7 @@
 #include "proto/page/codec.h"
 #include "tests/support/test.h"
 #include "tests/unit/client/page_steps.h"
+#include "tests/unit/client/rig_home.h"
 
 #define SHOWS(device, about, words) assert_string_equal(text_at(found(device, about), "status.text"), words)
 #define REFUSES(device, ...) assert_int_equal(refusal(device, json_pack(__VA_ARGS__)), WP_E_INVALID)
@@ -61,7 +62,7 @@ static int home_answer(struct rig *asked, const char *method, struct wp_slice qu
 
 static int set_up(void **state)
 {
-    setup(state);
+    homeless_setup(state);
     memset(&home, 0, sizeof home);
     home.others = rig->answer;
     rig->answer = home_answer;
@@ -76,12 +77,8 @@ static int teardown(void **state)
 
 static void bytes_publish(struct rig_device *device, struct wp_slice body)
 {
-    uint8_t id[WP_UUID_SIZE];
-    char text[WP_UUID_TEXT_SIZE];
-    wp_id_make(ann->core, id);
-    wp_uuid_format(id, text);
-    page_publish(device, "wp/v1/inbox/routine/wardpost",
-        (const char *[]){"wp-id", text, "wp-from", "cluster", "wp-notice", "status", NULL}, body, "");
+    rig_status_queue(device, body);
+    rig_run(rig);
 }
 
 /* Says that Bob's part of Ann's last page is in this state. `proof` may be NULL. */

@@ -148,7 +148,9 @@ TEST(an_acknowledged_stat_is_acknowledged_again_and_stays_silent)
     lose(ann);
     reconnect(5);
     assert_null(ringing());
-    assert_int_equal(rig->acknowledged_count, 3); /* Twice for the original, and once for the replay. */
+    /* The original is acknowledged at first, and again as a STAT and as a page without a home. The replay is
+     * acknowledged once. */
+    assert_int_equal(rig->acknowledged_count, 4);
 }
 
 TEST(a_team_stat_that_another_member_took_reaches_only_those_who_lack_it)

@@ -201,6 +201,7 @@ TEST(a_page_expires_with_its_replies_once_it_is_finished)
     rig_write(ann, "bob", "urgent", "bed 4");
     act(bob, "take", "bed 4");
     type(bob, "bed 4", "give oxygen");
+    ask(ann, json_pack("{s:s, s:s}", "do", "read", "chat", "@bob"));
     rig_write(ann, "bob", "routine", "lunch");
     ask(bob, json_pack("{s:s, s:s}", "do", "read", "chat", "@ann"));
     hours_pass(48);

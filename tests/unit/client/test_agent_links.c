@@ -1,13 +1,14 @@
 /* Links on devices: a message on a page's screen reaches everybody on the page's list, and `wanted` fills in
- * where nobody could encrypt it. The page's home is a stand-in that keeps what is deposited; each test
- * releases it by hand. */
+ * where nobody could encrypt it. The page has no home that decides it. A stand-in keeps its list and what
+ * is deposited, which each test releases by hand. */
 #include <sodium.h>
 
 #include "base/error.h"
 #include "client/core/people/names.h"
 #include "client/core/status/stat_status.h"
-#include "proto/crypto/held.h"
+#include "proto/crypto/signed.h"
 #include "tests/unit/client/page_steps.h"
+#include "tests/unit/client/rig_home.h"
 
 #define LINKS_MAX 8U
 
@@ -80,7 +81,7 @@ static int answer(struct rig *own, const char *method, struct wp_slice question,
 
 static int links_setup(void **state)
 {
-    setup(state);
+    homeless_setup(state);
     memset(&home, 0, sizeof home);
     home.address = "%cardio";
     home.people[0] = "bob";
@@ -115,59 +116,10 @@ static const char *parts_of(unsigned index)
     return text;
 }
 
-static void released_pack(
-    const Wp__LinkAsk *link, const struct rig_device *writer, Wp__KeyPart *part, struct wp_buffer *out)
-{
-    const struct wp_address to = wp_address_parse(home.address);
-    struct wp_buffer chain = WP_BUFFER_INIT, original = WP_BUFFER_INIT;
-    Wp__Header header = WP__HEADER__INIT;
-    Wp__Envelope inner = WP__ENVELOPE__INIT, outer = WP__ENVELOPE__INIT;
-    header.version = 1;
-    header.message_id = link->id;
-    header.sender = wp_lend_text(writer->identity.user);
-    header.sender_device = wp_lend_text(writer->identity.device);
-    header.recipient = wp_lend_text(to.name);
-    header.to_role = to.kind == WP_ADDRESS_ROLE;
-    header.to_team = to.kind == WP_ADDRESS_TEAM;
-    header.sealing = WP__SEALING__DEVICE;
-    assert_int_equal(wp_pack(&link->sealed->sender->base, &chain), WP_OK);
-    inner.header = &header;
-    inner.body = link->sealed->body;
-    inner.sender_chain = wp_lend_bytes(chain.data, chain.size);
-    assert_int_equal(wp_pack(&inner.base, &original), WP_OK);
-    outer.released = wp_lend_bytes(original.data, original.size);
-    outer.key_parts = &part;
-    outer.n_key_parts = 1;
-    assert_int_equal(wp_pack(&outer.base, out), WP_OK);
-    wp_buffer_free(&chain);
-    wp_buffer_free(&original);
-}
-
-/* Gives a link to a device, with its key part if there is one. */
 static void link_release(const Wp__LinkAsk *link, const struct rig_device *writer, struct rig_device *device)
 {
-    struct wp_buffer payload = WP_BUFFER_INIT;
-    char peer[2 * WP_ADDRESS_SIZE], own_id[WP_UUID_TEXT_SIZE], id[WP_UUID_TEXT_SIZE],
-        about[WP_UUID_TEXT_SIZE];
-    uint8_t own[WP_UUID_SIZE];
-    (void)snprintf(peer, sizeof peer, "%s/%s", device->identity.user, device->identity.device);
-    for (size_t i = 0; link->sealed && i < link->sealed->n_held; i++) {
-        if (strcmp(link->sealed->held[i]->device, peer) == 0) {
-            released_pack(link, writer, link->sealed->held[i], &payload);
-        }
-    }
-    wp_id_make(device->core, own);
-    wp_uuid_format(own, own_id);
-    wp_uuid_format(link->id.data, id);
-    wp_uuid_format(link->page->id.data, about);
-    page_publish(device,
-        link->lane == WP__LANE__URGENT ? "wp/v1/inbox/urgent/wardpost" : "wp/v1/inbox/routine/wardpost",
-        (const char *[]){"wp-id", own_id, "wp-from", "cluster", "wp-notice", "link", "wp-notice-id", about,
-            "wp-notice-sender", link->page->sender, "wp-notice-link", id, "wp-notice-writer",
-            writer->identity.user, NULL},
-        payload.size > 0 ? wp_slice(payload.data, payload.size) : wp_text_slice("notice"),
-        payload.size > 0 ? WP_RELEASED_CONTENT_TYPE : "");
-    wp_buffer_free(&payload);
+    rig_link_queue(device, writer, link, false);
+    rig_run(rig);
 }
 
 static void release(unsigned index, const struct rig_device *writer, struct rig_device *device)
@@ -395,6 +347,14 @@ TEST(the_replies_on_a_page_without_a_list_are_passed_on)
 
 TEST(an_unlinked_reply_from_release_0_4_0_is_still_passed_on)
 {
+    const Wp__Signed *item =
+        agent_unpack(&wp__signed__descriptor, wp_slice(bob->prekey.data, bob->prekey.size));
+    Wp__Prekey *prekey = agent_unpack(&wp__prekey__descriptor, wp_binary_slice(item->body));
+    struct wp_buffer old = WP_BUFFER_INIT;
+    prekey->reports_pages = false; /* Bob has not opened the app since. */
+    assert_int_equal(wp_signed_append(&bob->keys.sign, WP_SIGNED_PREKEY, &prekey->base, &old), WP_OK);
+    wp_buffer_free(&bob->prekey);
+    bob->prekey = old;
     bob_page("stat", "bed 4");
     Wp__Reference about = WP__REFERENCE__INIT;
     Wp__Thread thread = WP__THREAD__INIT;
@@ -525,6 +485,7 @@ TEST(the_cluster_cannot_pass_off_another_text_as_a_link)
     Wp__PageAsk about = WP__PAGE_ASK__INIT;
     Wp__LinkAsk link = WP__LINK_ASK__INIT;
     about.sender = wp_lend_text("ann");
+    about.address = wp_lend_text(home.address);
     about.id = link.id = wp_lend_bytes(cluster.id, WP_UUID_SIZE);
     link.page = &about;
     link.sealed = cluster.sealed;

@@ -1,6 +1,8 @@
-/* A page's state follows what people did and knew, also when their actions wait in a queue or cross. */
+/* The state of a page without a home follows what people did and knew, also when their actions wait in a
+ * queue or cross. */
 #include "tests/support/test.h"
 #include "tests/unit/client/page_steps.h"
+#include "tests/unit/client/rig_home.h"
 
 #define PAGE "bed 5"
 #define SHOWS(device, words) assert_string_equal(text_at(found(device, PAGE), "status.text"), words)
@@ -15,6 +17,7 @@ static void time_pass(void)
 static void page_send(const char *to)
 {
     rig_write(ann, to, "urgent", PAGE);
+    rig_home_leave(rig);
     time_pass();
 }
 
@@ -195,15 +198,28 @@ TEST(a_follow_up_reopens_a_page_that_was_taken_with_a_fast_clock)
     SHOWS(bob, "Waiting for you");
 }
 
-TEST(an_answer_stays_below_its_question_after_a_follow_up_with_a_fast_clock)
+static void fast_clock_follow_up(void)
 {
-    page_send("bob");
     start_offline(ann, -120000);
     say(ann, "hurry");
+    say(ann, "bed 6");
     come_online(ann, 0);
     say(ann, "fluids?");
     say(bob, "yes");
-    assert_string_equal(joined(at(screen(ann, PAGE), "replies"), "text"), "hurry fluids? yes");
+    assert_string_equal(joined(at(screen(ann, PAGE), "replies"), "text"), "hurry bed 6 fluids? yes");
+    assert_string_equal(joined(at(screen(bob, PAGE), "replies"), "text"), "hurry bed 6 fluids? yes");
+}
+
+TEST(an_answer_stays_below_its_question_after_a_follow_up_with_a_fast_clock)
+{
+    page_send("bob");
+    fast_clock_follow_up();
+}
+
+TEST(the_same_holds_for_texts_that_travel_in_acts)
+{
+    rig_write(ann, "bob", "urgent", PAGE);
+    fast_clock_follow_up();
 }
 
 static void answers_cross(const char *queued, const char *later)

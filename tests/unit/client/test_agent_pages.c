@@ -1,4 +1,4 @@
-/* Taking, forwarding and finishing pages, and the status that each person sees. */
+/* Taking, forwarding and finishing pages without a home, and the status that each person sees. */
 #include "base/error.h"
 #include "client/core/outbox/outbox.h"
 #include "tests/support/test.h"
@@ -20,7 +20,7 @@ static void chat_read(struct rig_device *device, const char *chat)
     ask(device, json_pack("{s:s, s:s}", "do", "read", "chat", chat));
 }
 
-TEST_FIXTURE(setup, page_teardown);
+TEST_FIXTURE(homeless_setup, page_teardown);
 
 TEST(a_page_below_stat_is_taken_and_finished)
 {
@@ -47,7 +47,7 @@ TEST(a_page_below_stat_is_taken_and_finished)
     assert_string_equal(joined(at(ask(ann, json_pack("{s:s}", "do", "pages")), "pages"), "text"), "bed 2");
     const json_t *details = ask(ann, json_pack("{s:s, s:I}", "do", "details", "key", key_of(ann, "bed 2")));
     assert_string_equal(joined(at(details, "history"), "text"), "Written bob took it bob finished");
-    assert_int_equal(rig->acknowledged_count, 0);
+    assert_int_equal(rig->acknowledged_count, 1);
 }
 
 TEST(done_finishes_only_ones_own_part)
@@ -69,7 +69,7 @@ TEST(finishing_an_untaken_stat_takes_it)
 {
     page("stat", "pulse");
     ALERTS(bob, "pulse", "answer");
-    OFFERS(bob, "pulse", "take cant finish");
+    OFFERS(bob, "pulse", "take cant forward finish");
     act(bob, "finish", "pulse");
     assert_int_equal(rig->acknowledged_count, 1);
     SHOWS(ann, "pulse", "Done");
@@ -126,14 +126,14 @@ TEST(a_forwarded_page_stays_the_forwarders_until_it_is_taken)
     SHOWS(ann, "pulse", "Done");
 }
 
-TEST(a_stat_is_not_taken_or_done_while_it_escalates)
+TEST(the_reader_of_a_forwarded_stat_is_done_only_together_with_an_acknowledgement)
 {
     page("stat", "pulse");
     forward(bob, "pulse", "cat");
-    act(cat, "finish", "pulse");
-    SHOWS(ann, "pulse", "Waiting for bob");
-    SHOWS(cat, "pulse", "Waiting for somebody else");
     ALERTS(bob, "pulse", "answer");
+    act(cat, "finish", "pulse");
+    assert_int_equal(rig->acknowledged_count, 1);
+    SHOWS(ann, "pulse", "Done");
 }
 
 TEST(the_sender_is_told_to_call_when_nobody_is_left)

@@ -174,7 +174,6 @@ TEST(a_forwarded_result_can_be_taken_passed_further_and_corrected)
     act(dan, "take", "K 7.2");
     assert_string_equal(text_at(found(bob, "K 7.2"), "status.text"), "Taken by dan");
     forward(dan, "K 7.2", "cat");
-    assert_string_equal(cluster.forwarded, "dan cat ");
     assert_string_equal(
         text_at(found(cat, "K 7.2"), "caution.text"), "Passed on by dan, who says that it is from lab");
     assert_string_equal(text_at(found(cat, "Forwarded to cat"), "quote.caution.code"), "passed");

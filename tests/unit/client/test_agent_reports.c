@@ -114,7 +114,6 @@ TEST(a_forward_brings_the_later_reports_and_its_recall_takes_them_back)
     forward(cat, "critical", "dan");
     assert_string_equal(later(dan, "critical"), "normal");
     assert_null(found(dan, "older"));
-    assert_string_equal(cluster.forwarded, "dan ");
     act(cat, "recall", "Forwarded to");
     assert_null(found(dan, "normal"));
 }

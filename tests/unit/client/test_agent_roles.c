@@ -281,7 +281,7 @@ TEST(test_a_closing_names_every_resend)
     assert_string_equal(cluster.closed, "#" RIG_TEAM " bob ");
 }
 
-TEST(test_only_an_own_stat_can_be_closed_and_an_old_cluster_says_so)
+TEST(test_only_an_own_stat_can_be_closed_and_a_refusal_is_shown)
 {
     int error;
     rig_write(ann, "bob", "urgent", "see bed 4");
@@ -504,7 +504,7 @@ TEST(test_a_holder_who_cannot_open_it_gets_it_again)
     rig_write(ann, "%cardio", "routine", "see bed 4");
     page_tell("wp/v1/notices/routed/bob", NULL, NULL);
     page_release(bob, 1, "role");
-    assert_string_equal(rig_chat(bob, "@wardpost"), "new notice");
+    assert_string_equal(rig_chat(bob, "@wardpost"), ""); /* The text has taken the place of its notice. */
     assert_string_equal(rig_chat(bob, "@ann"), "new see bed 4");
     assert_string_equal(text_at(rig_last(bob), "addressed.chat"), "%cardio");
 }

@@ -130,7 +130,8 @@ static void who_left_the_team_gets_nothing_more(void **state)
 static void team_send(struct rig_device *device, const char *text, const char *lane, bool plain)
 {
     rig_ask(device,
-        json_pack("{s:s, s:s, s:s, s:s, s:b}", "do", "send", "team", RIG_TEAM, "text", text, "lane", lane, "plain", plain),
+        json_pack("{s:s, s:s, s:s, s:s, s:b}", "do", "send", "team", RIG_TEAM, "text", text, "lane", lane,
+            "plain", plain),
         NULL);
     rig_run(device->rig);
 }
@@ -246,15 +247,16 @@ static void a_refusal_of_one_part_names_those_who_lack_it(void **state)
         rig_run(rig);
         for (unsigned i = 1; i <= 6; i++) {
             const char *expected = (i - 1) / 2 == part ? "refused" : i % 2 ? "sent" : "delivered";
-            assert_string_equal(state_of(last_message(&rig->devices[0]), rig->devices[i].identity.user), expected);
+            assert_string_equal(
+                state_of(last_message(&rig->devices[0]), rig->devices[i].identity.user), expected);
         }
         assert_int_equal(shown(&rig->devices[7], "two"), 1); /* her tablet */
         rig_destroy(rig);
     }
 }
 
-/* One part is refused for now, and the others are accepted. Before the sender tries again, it may be killed, and
- * the team changes, so that parts cut anew would end at other names. */
+/* One part is refused for now, and the others are accepted. Before the sender tries again, it may be killed,
+ * and the team changes, so that parts cut anew would end at other names. */
 static void refused_part_run(unsigned part, unsigned answers, bool killed, bool shrinks)
 {
     struct rig *rig = three_parts();

@@ -1,4 +1,4 @@
-/* Threads, quotations and passing on, in the device core. Dan is a doctor whom no page reaches by itself. */
+/* Threads, quotations and passing on, for pages without a home. */
 #include <sodium.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -82,7 +82,7 @@ static unsigned reminders(const struct rig_device *device)
     return count;
 }
 
-TEST_FIXTURE(setup, page_teardown);
+TEST_FIXTURE(homeless_setup, page_teardown);
 
 TEST(everybody_of_a_page_sees_the_same_exchange)
 {
@@ -101,7 +101,7 @@ TEST(everybody_of_a_page_sees_the_same_exchange)
     assert_string_equal(text_at(found(ann, "Forwarded"), "forwarded_to.0.person"), "dan");
     assert_string_equal(text_at(found(dan, "Forwarded"), "lane"), "urgent");
     assert_string_equal(listed(dan, "taken"), "pulse");
-    assert_null(at(found(dan, "pulse"), "acknowledgeable"));
+    assert_non_null(at(found(dan, "pulse"), "acknowledgeable"));
     assert_string_equal(text_at(found(dan, "pulse"), "addressed.chat"), "%cardio");
     assert_string_equal(joined(search(dan, "s"), "sealing"), "device device");
     assert_string_equal(say(dan, "@ann", "coming"), "ann cat bob");
@@ -467,6 +467,7 @@ TEST(a_new_phone_gets_the_text_from_the_users_other_device)
 TEST(the_cluster_cannot_ask_for_an_answered_or_old_message)
 {
     page("urgent", "text 1");
+    act(bob, "take", "text 1");
     notify(bob, "wanted", "dan", "");
     notify(ann, "wanted", "dan", "");
     page("stat", "text 2");
@@ -548,7 +549,9 @@ TEST(another_device_recalls_a_forward_with_its_page)
     reply(bob, "pulse", "coming");
     forward(bob, "pulse", "dan");
     rig_down(bob);
-    assert_string_equal(text_at(recalled(desk, recall(desk, "Forwarded")), "outcome"), "removed");
+    const json_t *people = at(recalled(desk, recall(desk, "Forwarded")), "people");
+    assert_string_equal(joined(people, "person"), "ann dan");
+    assert_string_equal(joined(people, "outcome"), "read removed"); /* A quiet note counts as read. */
     assert_string_equal(texts(dan, "@ann"), "  ");
 
     forward(desk, "pulse", "dan");
@@ -746,9 +749,6 @@ TEST(a_systems_page_says_who_passed_it_on_and_that_it_was_replaced)
 
 TEST(the_cluster_learns_who_has_a_systems_page_and_tells_them_of_its_end)
 {
-    ask(ann, json_pack("{s:s, s:s, s:s}", "do", "send", "to", "bob", "text", "rash"));
-    forward(bob, "rash", "cat");
-    assert_string_equal(cluster.forwarded, "");
     system_page("K 7.2");
     forward(bob, "K 7.2", "dan");
     forward(dan, "K 7.2", "ann");
@@ -894,7 +894,7 @@ TEST(a_teams_page_takes_only_its_senders_words_along)
     rig_write(ann, "#" RIG_TEAM, "stat", "pulse");
     rig_down(eve);
     reply(ann, "pulse", "bed 9");
-    assert_string_equal(reply(bob, "pulse", "between us"), "#" RIG_TEAM);
+    assert_string_equal(reply(dan, "pulse", "between us"), "#" RIG_TEAM);
     for (size_t i = 0; i < eve->box_size; i++) { /* Eve stands for somebody outside the team. */
         eve->box[i].done = true;
     }
@@ -903,7 +903,7 @@ TEST(a_teams_page_takes_only_its_senders_words_along)
     act(bob, "acknowledge", "pulse");
     forward(bob, "pulse", "eve");
     assert_string_equal(texts(eve, "@ann"), "pulse bed 9 Forwarded to eve.");
-    assert_string_equal(reply(ann, "pulse", "hurry"), "bob eve");
+    assert_string_equal(reply(ann, "pulse", "hurry"), "bob eve dan");
     assert_null(found(ann, "between us"));
 }
 
@@ -1115,6 +1115,6 @@ TEST(a_reply_reaches_exactly_those_named_and_a_recall_every_copy)
             }
         }
         page_teardown(state);
-        setup(state);
+        homeless_setup(state);
     }
 }

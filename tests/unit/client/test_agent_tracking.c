@@ -70,7 +70,7 @@ static void purpose_note(
 
 static int set_up(void **state)
 {
-    setup(state);
+    homeless_setup(state);
     rig_answer = rig->answer;
     rig->answer = report_answer;
     reports[0] = '\0';
@@ -199,7 +199,7 @@ TEST(a_read_mark_from_another_device_is_reported)
     struct rig_device *desk = rig_add(rig, "bob", "desk");
     page_to("bob", "urgent", "bed 2");
     message_read(desk, "bed 2");
-    REPORTED("read @ann page;");
+    REPORTED("read @ann page;read @ann page;"); /* The first device may lose its network in between. */
 }
 
 TEST(openings_and_takes_are_repeated_after_a_restore)

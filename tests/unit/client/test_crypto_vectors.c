@@ -135,8 +135,8 @@ static json_t *token_make(const struct device *device)
     OK(wp_password_read(scratch_take(), &arena, &kind, &token, NULL));
     token->level = 0;
     const struct wp_slice bytes = packed(&token->base);
-    return json_sprintf("t1.%s",
-        sodium_bin2base64(text, sizeof text, bytes.data, bytes.size, sodium_base64_VARIANT_URLSAFE_NO_PADDING));
+    return json_sprintf("t1.%s", sodium_bin2base64(text, sizeof text, bytes.data, bytes.size,
+                                     sodium_base64_VARIANT_URLSAFE_NO_PADDING));
 }
 
 static json_t *party_make(struct party *party, const char *user, bool signs)

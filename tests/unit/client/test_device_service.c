@@ -299,7 +299,7 @@ TEST(a_phone_that_opens_deposits_a_lost_share_and_the_proof_of_its_pin)
     assert_int_equal(fake->cluster.wrong_pins, 0);
 }
 
-TEST(a_router_that_knows_no_deposits_is_not_asked_again)
+TEST(a_refused_deposit_is_not_repeated)
 {
     struct fake *fake = cold_start(state);
     share_lose(fake);
@@ -615,17 +615,14 @@ TEST(a_device_leaves_a_cluster_below_the_floor_and_returns_when_its_level_has_ri
     assert_nothing_is_lost(fake);
 }
 
-TEST(an_enrolment_with_a_cluster_below_the_floor_can_be_finished_later)
+TEST(a_device_that_enrols_with_a_cluster_below_the_floor_waits_for_its_level)
 {
     struct fake *fake = *state;
     fake->cluster.policy.feature_level = WP_FEATURE_LEVEL_FLOOR - 1;
-    (void)enrol(fake, PIN);
+    assert_string_equal(enrol(fake, PIN), "");
     fake_wait(fake, MINUTE_MS);
     assert_string_equal(obstacle(fake), "feature-level");
     fake->cluster.policy.feature_level = WP_FEATURE_LEVEL_FLOOR;
-    if (!is(fake, "enrolled")) {
-        assert_string_equal(enrol(fake, PIN), "");
-    }
     fake_wait(fake, MINUTE_MS);
     assert_true(is(fake, "online"));
 }

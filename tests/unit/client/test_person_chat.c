@@ -107,7 +107,8 @@ static json_t *pages_that_are(bool open)
     size_t i;
     json_array_foreach(store, i, row)
     {
-        if (wp_show_work(row) && (wp_json_true(wp_show_work(row), "open") || wp_json_true(wp_show_work(row), "unseen")) == open) {
+        if (wp_show_work(row) &&
+            (wp_json_true(wp_show_work(row), "open") || wp_json_true(wp_show_work(row), "unseen")) == open) {
             json_array_insert(pages, 0, row);
         }
     }
@@ -127,8 +128,8 @@ static json_t *overview(void)
         }
     }
     return json_pack("{s:o, s:[o*, {s:s, s:i, s:o}]}", "pages", pages_that_are(true), "chats",
-        json_pack("{s:s, s:i, s:O}", "chat", "@bob", "unread", count, "last", last), "chat", "#icu", "unread", 3,
-        "last", message(900, "dora", "late", 24 * 60, "{}"));
+        json_pack("{s:s, s:i, s:O}", "chat", "@bob", "unread", count, "last", last), "chat", "#icu", "unread",
+        3, "last", message(900, "dora", "late", 24 * 60, "{}"));
 }
 
 static json_t *page_of(json_int_t key)
@@ -165,7 +166,8 @@ static json_t *answer_of(const json_t *request)
     if (strcmp(verb, "page") == 0) {
         json_t *page = page_of(wp_json_number(request, "key"));
         if (wp_json_true(json_object_get(page, "page"), "has_later_report")) { /* The next message is that. */
-            json_object_set_new(page, "later_reports", json_pack("[O]", stored(wp_json_number(request, "key") + 1)));
+            json_object_set_new(
+                page, "later_reports", json_pack("[O]", stored(wp_json_number(request, "key") + 1)));
         }
         return page;
     }
@@ -176,8 +178,9 @@ static json_t *answer_of(const json_t *request)
         return story("{'data': 'AAAA'}");
     }
     if (strcmp(verb, "details") == 0) {
-        return json_pack("{s:O, s:[s], s:[{s:s, s:I}]}", "message", stored(wp_json_number(request, "key")), "reasons",
-            "The cover Cem\033 was told.", "history", "text", "Written", "time", (json_int_t)NOW_MS);
+        return json_pack("{s:O, s:[s], s:[{s:s, s:I}]}", "message", stored(wp_json_number(request, "key")),
+            "reasons", "The cover Cem\033 was told.", "history", "text", "Written", "time",
+            (json_int_t)NOW_MS);
     }
     if (strcmp(verb, "directory") == 0 && is(request, "text", "night")) {
         return story("{\"people\": [{\"user\": \"knight\", \"similar\": true}],"
@@ -317,12 +320,12 @@ static void a_conversation_shows_days_lanes_ticks_and_marks(void **state)
     (void)state;
     has(message(1, "bob", "Can you take the night shift?", 25 * 60, "{}"));
     has(message(2, "alice", "Yes.", 24 * 60 + 55, "{'status': {'code': 'read', 'text': 'Read'}}"));
-    has(message(3, "bob", "bed 4: heart rate 38", 9, "{'lane': 'stat', 'work': {}, 'status': {'text': 'Done'}}"));
+    has(message(
+        3, "bob", "bed 4: heart rate 38", 9, "{'lane': 'stat', 'work': {}, 'status': {'text': 'Done'}}"));
     has(message(4, "alice", "coming", 8, "{'page_key': 3}"));
     has(message(5, "bob", "from the pager", 7, "{\"sealing\": \"gateway\"}"));
     has(message(6, "bob", "from the old system", 6, "{\"sealing\": \"plain\"}"));
-    has(message(7, "alice", "and now", 5,
-        "{'status': {'text': 'Not delivered: call', 'failed': true}}"));
+    has(message(7, "alice", "and now", 5, "{'status': {'text': 'Not delivered: call', 'failed': true}}"));
     has(message(8, "bob", "", 4, "{\"state\": \"unreadable\"}"));
     begin("@bob");
     screen_is(18, 72,
@@ -620,9 +623,8 @@ static void a_message_is_sent_with_its_urgency_once(void **state)
 
 static void not_taken(const char *text, const char *lane)
 {
-    json_t *request =
-        json_pack("{s:s, s:s, s:{s:s, s:s, s:i}}", "do", "send", "text", text, "context", "name", "@bob", "to",
-            "to bob", "lane", strcmp(lane, "stat") == 0 ? 2 : 1);
+    json_t *request = json_pack("{s:s, s:s, s:{s:s, s:s, s:i}}", "do", "send", "text", text, "context",
+        "name", "@bob", "to", "to bob", "lane", strcmp(lane, "stat") == 0 ? 2 : 1);
     wp_chat_answer(chat, request, WP_E_FULL, "too many wait", NULL);
     json_decref(request);
 }
@@ -639,7 +641,8 @@ static void a_text_that_was_not_taken_comes_back(void **state)
     assert_true(was_asked("{\"do\":\"send\",\"to\":\"bob\",\"text\":\"long typed\",\"lane\":\"stat\"}"));
     type("the next");
     not_taken("long typed", "urgent");
-    assert_true(shows(24, 80, " to bob urgent> long typed\n                the next\n not sent to bob: too many wait\n"));
+    assert_true(shows(
+        24, 80, " to bob urgent> long typed\n                the next\n not sent to bob: too many wait\n"));
 }
 
 /* Those behind it are not tried: they would pass it. */
@@ -658,7 +661,8 @@ static void texts_that_were_not_taken_come_back_in_order(void **state)
     wp_chat_answer(chat, request, WP_E_FULL, "too many wait", NULL);
     json_decref(request);
     assert_false(sends(""));
-    assert_true(shows(24, 80, " to bob routine> first\n                 second\n                 third\n                 typed\n"));
+    assert_true(shows(24, 80,
+        " to bob routine> first\n                 second\n                 third\n                 typed\n"));
 }
 
 static int refused(void)
@@ -1078,8 +1082,7 @@ static void received_text_does_not_steer_the_terminal(void **state)
 {
     (void)state;
     has(message(1, "bob", "x\\u001b[2Jy", 60, "{\"text\": \"a\\u001b[2J\\u009b31mb\\u202ec\"}"));
-    has(message(2, "alice", "z", 59,
-        "{'status': {'text': '\\u001b]0;title\\u0007'}}"));
+    has(message(2, "alice", "z", 59, "{'status': {'text': '\\u001b]0;title\\u0007'}}"));
     begin("@bob");
     assert_true(shows(24, 80, "a␛[2J�31mbc\n"));
     assert_false(shows(24, 80, "\x1b"));
@@ -1091,8 +1094,7 @@ static void new_keys_are_told_with_what_to_do(void **state)
     (void)state;
     has(message(1, "bob", "hello", 60, "{\"changed\": true}"));
     begin("@bob");
-    assert_true(
-        shows(24, 120, "Safety number changed. To check it, run: wardpost verify bob"));
+    assert_true(shows(24, 120, "Safety number changed. To check it, run: wardpost verify bob"));
 }
 
 static void any_size_of_terminal_can_be_drawn(void **state)
@@ -1166,11 +1168,11 @@ static int teardown(void **state)
     return 0;
 }
 
-#define RINGING \
-    "{'lane': 'stat', 'state': 'new', 'status': {'text': 'Waiting for you'}, 'work': {'open': true, " \
-    "'untaken': true, 'alert': 'answer', 'actions': ['take', 'cant', 'finish'], 'version': 0}}"
-#define TAKEN \
-    "{'lane': 'stat', 'status': {'text': 'Taken by you'}, " \
+#define RINGING                                                                                              \
+    "{'lane': 'stat', 'state': 'new', 'status': {'text': 'Waiting for you'}, 'work': {'open': true, "        \
+    "'needs_me': true, 'untaken': true, 'alert': 'answer', 'actions': ['take', 'cant', 'finish'], 'version': 0}}"
+#define TAKEN                                                                                                \
+    "{'lane': 'stat', 'status': {'text': 'Taken by you'}, "                                                  \
     "'work': {'open': true, 'actions': ['forward', 'finish'], 'version': 2}}"
 #define SHOWS(part) assert_true(shows(24, 80, part))
 #define LACKS(part) assert_false(shows(24, 80, part))
@@ -1356,7 +1358,7 @@ static void a_key_and_not_a_word_decides_whether_a_reply_takes_the_page(void **s
             SHOWS("> On my way\n Not sent yet.  Ctrl-G send and take it  Ctrl-Y send without taking");
         }
         press(takes ? WP_KEY_TAKE : WP_KEY_AGREE);
-        assert_true(was_asked("{'do': 'send', 'page': 1, 'text': 'On my way'}"));
+        assert_true(was_asked("{'do': 'send', 'page': 1, 'text': 'On my way', 'manner': 'normal'}"));
         assert_int_equal(was_asked("{'do': 'take', 'key': 1}"), takes);
     }
     press(WP_KEY_CANT);
@@ -1393,7 +1395,8 @@ static void done_waits_for_undo_and_names_the_version_that_was_shown(void **stat
 static void its_sender_confirms_before_ending_an_untaken_stat(void **state)
 {
     (void)state;
-    page_begin("alice", "{'lane': 'stat', 'status': {'text': 'No answer: call', 'failed': true}, 'work': {'open': true, "
+    page_begin("alice",
+        "{'lane': 'stat', 'status': {'text': 'No answer: call', 'failed': true}, 'work': {'open': true, "
         "'untaken': true, 'alert': 'call', 'actions': ['finish'], 'call': {'chat': '@bob', 'phone': '4711'}}}");
     SHOWS("✗ No answer: call  bob: tel. 4711\n");
     for (int agrees = 0; agrees < 2; agrees++) {
@@ -1413,7 +1416,8 @@ static void its_sender_confirms_before_ending_an_untaken_stat(void **state)
 static void the_senders_successor_confirms_too(void **state)
 {
     (void)state;
-    page_begin("bob", "{'lane': 'stat', 'work': {'open': true, 'untaken': true, 'side': 'asker', 'actions': ['finish']}}");
+    page_begin("bob",
+        "{'lane': 'stat', 'work': {'open': true, 'untaken': true, 'side': 'asker', 'actions': ['finish']}}");
     press(WP_KEY_DONE);
     SHOWS("Nobody has taken this STAT.  Ctrl-Y end it");
     assert_false(was_asked("{'do': 'finish', 'key': 1}"));
@@ -1433,11 +1437,11 @@ static void the_next_patient_gets_a_new_page_and_its_screen(void **state)
     SHOWS("┃  STAT  Bed 14");
 }
 
-#define ASKED \
-    "{'status': {'text': 'Waiting for you'}, 'work': {'open': true, 'side': 'answerer', 'needs_me': true, " \
+#define ASKED                                                                                                \
+    "{'status': {'text': 'Waiting for you'}, 'work': {'open': true, 'side': 'answerer', 'needs_me': true, "  \
     "'actions': ['take', 'cant', 'forward', 'finish'], 'version': 0}}"
-#define ASKING \
-    "{'lane': 'urgent', 'correctable': true, 'status': {'code': 'waiting', 'text': 'Waiting for bob'}, " \
+#define ASKING                                                                                               \
+    "{'lane': 'urgent', 'correctable': true, 'status': {'code': 'waiting', 'text': 'Waiting for bob'}, "     \
     "'work': {'open': true, 'side': 'asker', 'starts_urgent': true, 'can_thank': true, 'actions': ['forward']}}"
 
 static void state_is(const char *text)
@@ -1473,7 +1477,7 @@ static void the_list_has_what_needs_me_above_what_waits(void **state)
     has(message(1, "bob", "Bed 1", 6, ASKED));
     has(message(2, "alice", "Bed 2", 70, ASKING));
     begin(NULL);
-    state_is("{'user': 'alice', 'name': 'Alice Ng', 'waiting_pages': 0}");
+    state_is("{'user': 'alice', 'name': 'Alice Ng'}");
     work_gains(2, "{'progress': {'stage': 'sent', 'by': {'chat': '@bob', 'name': 'Bob Roy'}}}");
     screen_is(10, 70,
         " wardpost  Alice Ng                 3 unread in chats  you are online\n"
@@ -1494,9 +1498,11 @@ static void the_list_has_what_needs_me_above_what_waits(void **state)
     changes(2, "{'status': {'text': 'No answer: call', 'failed': true}}");
     SHOWS("✗ No answer: call · Seen 13:58");
     assert_true(has_look(WP_LOOK_FAILED));
-    changes(2, "{'status': {'text': 'Declined'}, 'work': {'open': true, 'needs_me': true, 'reason': 'in\\u001btheatre'}}");
+    changes(2,
+        "{'status': {'text': 'Declined'}, 'work': {'open': true, 'needs_me': true, 'reason': 'in\\u001btheatre'}}");
     SHOWS(" Needs me\n     urgent Bed 2\n     Can't: in␛theatre · 12:50");
-    changes(2, "{'work': {'open': true, 'needs_me': true}, 'last_reply': {'text': 'give 40', 'state': 'new'}}");
+    changes(
+        2, "{'work': {'open': true, 'needs_me': true}, 'last_reply': {'text': 'give 40', 'state': 'new'}}");
     SHOWS("Bob Roy\n     └ give 40\n");
     LACKS("Waiting for others");
 }
@@ -1632,23 +1638,6 @@ static void a_correction_has_a_draft_of_its_own(void **state)
     assert_true(was_asked("{'do': 'correct', 'key': 1, 'text': 'Bed 15: pulse 380', 'photo': 'AAAA'}"));
 }
 
-static void below_level_6_a_finished_page_takes_text_without_a_step(void **state)
-{
-    (void)state;
-    has(message(1, "alice", "Bed 15", 2, "{'work': {'finished': true, 'actions': ['reopen']}}"));
-    begin(NULL);
-    LACKS("Bed 15");
-    press('f');
-    press(WP_KEY_ENTER);
-    for (int reopens = 0; reopens < 2; reopens++) {
-        type("ok");
-        SHOWS("Ctrl-G send quietly\n to bob urgent> ok\n");
-        press(reopens ? WP_KEY_ENTER : WP_KEY_TAKE);
-        assert_true(was_asked(reopens ? "{'do': 'send', 'page': 1, 'text': 'ok', 'lane': 'urgent'}"
-                                      : "{'do': 'send', 'page': 1, 'text': 'ok', 'quiet': true}"));
-    }
-}
-
 static void a_found_reply_names_its_page(void **state)
 {
     (void)state;
@@ -1662,7 +1651,7 @@ static void a_found_reply_names_its_page(void **state)
 static void a_page_is_sent_as_a_stat_without_touching_another_draft(void **state)
 {
     (void)state;
-    page_begin("alice", "{'work': {'open': true}, 'photo': {}}");
+    page_begin("alice", "{'work': {'open': true, 'side': 'asker', 'starts_urgent': true}, 'photo': {}}");
     press(WP_KEY_NEW);
     type("lunch?");
     has(message(2, "alice", "I meant bed 16", 0, "{'page_key': 1}"));
@@ -1676,14 +1665,15 @@ static void a_page_is_sent_as_a_stat_without_touching_another_draft(void **state
     press(WP_KEY_ENTER);
     assert_true(was_sent("\"to\":\"bob\",\"text\":\"Bed 15: pulse 38 (written "));
     assert_true(was_sent("13:58)\\nnow 30\\n\\nEarlier messages:\\n"));
-    assert_true(was_sent("I meant bed 16\\n[The newest text is at the top]\",\"lane\":\"stat\",\"photo\":\"AAAA\""));
+    assert_true(
+        was_sent("I meant bed 16\\n[The newest text is at the top]\",\"lane\":\"stat\",\"photo\":\"AAAA\""));
     press(WP_KEY_ESCAPE);
     SHOWS("urgent> a reply\n");
     press(WP_KEY_NEW);
     SHOWS("> lunch?\n");
 }
 
-static void below_level_6_the_reader_of_a_finished_page_can_write_urgently(void **state)
+static void the_reader_of_a_finished_page_can_write_urgently(void **state)
 {
     (void)state;
     page_begin("bob", "{'work': {'finished': true}}");
@@ -1691,7 +1681,7 @@ static void below_level_6_the_reader_of_a_finished_page_can_write_urgently(void 
     press(WP_KEY_TAB);
     type("STOP");
     press(WP_KEY_ENTER);
-    assert_true(was_asked("{'do': 'send', 'page': 1, 'text': 'STOP', 'lane': 'urgent'}"));
+    assert_true(was_asked("{'do': 'send', 'page': 1, 'text': 'STOP', 'manner': 'urgent'}"));
 }
 
 static void a_stat_that_another_member_took_has_a_banner_until_it_is_opened(void **state)
@@ -1728,7 +1718,8 @@ static void a_forward_is_confirmed_and_can_be_recalled(void **state)
 static void a_hand_over_takes_only_the_pages_that_it_has_shown(void **state)
 {
     (void)state;
-    static const char forwarded[] = "{'work': {'open': true, 'actions': ['take'], 'forwarded_by': {'person': 'cem'}}}";
+    static const char forwarded[] =
+        "{'work': {'open': true, 'actions': ['take'], 'forwarded_by': {'person': 'cem'}}}";
     for (int key = 1; key <= 8; key++) {
         has(message(key, "bob", "a patient", 2, forwarded));
     }
@@ -1766,7 +1757,8 @@ static void a_corrected_text_is_hidden_until_it_is_asked_for(void **state)
 {
     (void)state;
     page_begin("bob", TAKEN);
-    changes(1, "{'sealing': 'gateway', 'status': {'code': 'corrected', 'text': 'Corrected'}, 'work': {'open': true, 'alert': 'changed'}}");
+    changes(1,
+        "{'sealing': 'gateway', 'status': {'code': 'corrected', 'text': 'Corrected'}, 'work': {'open': true, 'alert': 'changed'}}");
     assert_false(shows(24, 120, "pulse"));
     SHOWS("Ctrl-T I have seen this  Ctrl-N the sender's later pages");
     press(WP_KEY_DETAILS);
@@ -1798,7 +1790,7 @@ static void a_draft_follows_a_reply_that_finds_its_page(void **state)
     json_object_del(stored(1), "work");
     changes(1, "{'page_key': 2}");
     press(WP_KEY_ENTER);
-    assert_true(was_asked("{'do': 'send', 'page': 2, 'text': 'yes'}"));
+    assert_true(was_asked("{'do': 'send', 'page': 2, 'text': 'yes', 'manner': 'normal'}"));
 }
 
 static void somebody_outside_a_team_asks_or_announces(void **state)
@@ -1888,7 +1880,8 @@ static void an_unsent_stat_and_a_delayed_reply_have_banners(void **state)
     json_decref(event);
     chats_are_now("{'delayed': [{'key': 5, 'page_key': 4, 'mine': true, 'text': 'worse', "
                   "'status': {'text': 'Not delivered: call'}}]}");
-    SHOWS(" Not delivered: call  worse  Ctrl-O open  Ctrl-X dismiss\n Your STAT has not been sent. Call now.\n");
+    SHOWS(
+        " Not delivered: call  worse  Ctrl-O open  Ctrl-X dismiss\n Your STAT has not been sent. Call now.\n");
 }
 
 static void any_keys_at_any_size_leave_a_clean_screen(void **state)
@@ -1974,10 +1967,9 @@ int main(void)
         TEST(a_reply_needs_no_choice_where_take_is_optional),
         TEST(an_asker_writes_urgently_or_quietly_nudges_and_thanks),
         TEST(a_correction_has_a_draft_of_its_own),
-        TEST(below_level_6_a_finished_page_takes_text_without_a_step),
         TEST(a_found_reply_names_its_page),
         TEST(a_page_is_sent_as_a_stat_without_touching_another_draft),
-        TEST(below_level_6_the_reader_of_a_finished_page_can_write_urgently),
+        TEST(the_reader_of_a_finished_page_can_write_urgently),
         TEST(a_stat_that_another_member_took_has_a_banner_until_it_is_opened),
         TEST(a_forward_is_confirmed_and_can_be_recalled),
         TEST(a_hand_over_takes_only_the_pages_that_it_has_shown),
