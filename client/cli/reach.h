@@ -1,5 +1,4 @@
-/* Asks the agent whether people can be reached, and adds the members `warning` and `off_duty` to them. An
- * older agent adds nothing. */
+/* Asks the agent whether people can be reached, and adds the members `warning` and `off_duty` to them. */
 #ifndef WP_CLI_REACH_H
 #define WP_CLI_REACH_H
 

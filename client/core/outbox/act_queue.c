@@ -70,8 +70,8 @@ void wp_act_queue_free(struct wp_core *core)
     core->acts = (struct wp_acts){0};
 }
 
-/* A text that is dated ahead would stand below its answer. An act keeps no sample of the clocks, as the outbox
- * does, so the present is the best time that is known. The floors keep the order of the queue. */
+/* A text that is dated ahead would stand below its answer. An act keeps no sample of the clocks, as the
+ * outbox does, so the present is the best time that is known. The floors keep the order of the queue. */
 static void texts_redate(struct wp_core *core, const Wp__HomeMessage *page)
 {
     for (size_t i = 0; i < page->n_acts; i++) {
@@ -200,8 +200,7 @@ bool wp_act_opening_queue(struct wp_core *core, const Wp__HomeMessage *reply)
     Wp__HomeMessage *page;
     const struct wp_arena outer = wp_scope_begin(core);
     bool has_home = reply->page_key != 0 && reply->id.len == WP_UUID_SIZE &&
-                    wp_message_get(core, reply->page_key, &row, &page) == WP_OK &&
-                    wp_page_has_home(page);
+                    wp_message_get(core, reply->page_key, &row, &page) == WP_OK && wp_page_has_home(page);
     if (has_home) {
         wp_act_text_seen(core, page, wp_binary_slice(reply->id));
         const Wp__HomeAct *last = page->n_acts > 0 ? page->acts[page->n_acts - 1] : NULL;
