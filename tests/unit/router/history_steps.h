@@ -115,19 +115,11 @@ static inline int link_use(const struct link *link, const char *device)
     return apply(WP_COMMAND_DEVICE_ENROL, &command.base);
 }
 
-/* The newest phone subscribes, and its prekey says that it reports which pages were opened. */
-static inline void phone_start(const char *user)
-{
-    const struct wp_device *phone = newest_phone(user);
-    phone_subscribe(user, true);
-    assert_int_equal(APPLY(prekeys_put, user, phone->name, phone->number, "\n\002\060\001", 0, 0), WP_OK);
-}
-
 static inline void device_add(const char *device, struct link link)
 {
     assert_int_equal(link_add(&link), WP_OK);
     assert_int_equal(link_use(&link, device), WP_OK);
-    phone_start("bob");
+    phone_ready("bob");
 }
 
 static inline void phone_replace(void)
@@ -378,16 +370,15 @@ static inline struct sender attached(const char *user, const char *name)
     return (struct sender){user, name, .epoch = wp_mailbox_device_named(mailbox(user), name)->epoch};
 }
 
-static inline void people_start(uint32_t level)
+/* Follows fixture_init. */
+static inline void people_start(void)
 {
     static const char *const people[] = {"ann", "bob", "cem", "desk"};
-    fixture_init(&f);
     f.limits.urgent_deadline_s = 600;
-    paging_start(level);
+    paging_start();
     keys_made = policy_version = ann_heard = 0;
     for (size_t i = 0; i < sizeof people / sizeof people[0]; i++) {
         person_enrol(people[i], (uint8_t)(i + 1));
-        phone_start(people[i]);
     }
     cover_set("bob", "cem");
     fixture_user(&f, "lab", 1);
@@ -399,7 +390,8 @@ static inline void people_start(uint32_t level)
 static inline int history_set_up(void **state)
 {
     (void)state;
-    people_start(5);
+    fixture_init(&f);
+    people_start();
     policy_set(HISTORY_MS / HOUR_MS, SHIFT_MS / HOUR_MS);
     return key_publish("bob");
 }

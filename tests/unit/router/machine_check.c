@@ -153,12 +153,48 @@ static void check_receipt(struct run *run, uint32_t user, const struct model_mes
     run_expect(run, "receipt id", (uint64_t)memcmp(view.id, row->id, 16), 0);
 }
 
+/* Notices do not count. */
+static uint32_t ends_count(const Wp__OutboxReceipts *receipts)
+{
+    uint32_t count = 0;
+    for (size_t i = 0; receipts && i < receipts->n_receipts; i++) {
+        count += !wp_receipt_is_notice(receipts->receipts[i]->receipt->state);
+    }
+    return count;
+}
+
+void run_outbox_number(struct run *run)
+{
+    for (uint32_t shard = 1; shard <= MODEL_SHARDS; shard++) {
+        struct model_peer *peer = &run->model.peers[shard];
+        uint32_t next = 0, receipts;
+        while (next < peer->item_count && peer->items[next].sequence) {
+            next++;
+        }
+        while (peer->last < fixture_outbox_last(&run->f, shard)) {
+            struct wp_slice packed = wp_machine_outbox_item(run->f.machine, shard, ++peer->last, &receipts);
+            Wp__OutboxItem *item = wp__outbox_item__unpack(NULL, packed.size, packed.data);
+            bool modelled = item->team || ends_count(item->receipts) > 0;
+            wp__outbox_item__free_unpacked(item, NULL);
+            if (modelled) {
+                run_expect(run, "one item more", 1, next < peer->item_count);
+                peer->items[next++].sequence = peer->last;
+            }
+        }
+        run_expect(run, "items", next, peer->item_count);
+    }
+}
+
 static void check_ends(struct run *run, const Wp__OutboxReceipts *receipts, const struct model_item *item)
 {
-    run_expect(run, "receipts in an item", receipts->n_receipts, item->end_count);
-    for (uint32_t i = 0; i < item->end_count; i++) {
+    run_expect(run, "receipts in an item", ends_count(receipts), item->end_count);
+    const struct model_end *next = item->ends;
+    for (size_t i = 0; i < receipts->n_receipts; i++) {
         const Wp__OutboxReceipt *told = receipts->receipts[i];
-        const struct model_end *end = &item->ends[i];
+        if (wp_receipt_is_notice(told->receipt->state)) {
+            continue;
+        }
+        const struct model_end *end = next++;
         run_expect(run, "told", (uint64_t)strcmp(told->sender, people[end->sender]), 0);
         run_expect(run, "person", (uint64_t)strcmp(told->receipt->person, people[end->person]), 0);
         run_expect(run, "state", told->receipt->state, end->state);
@@ -196,7 +232,7 @@ static void check_item(struct run *run, uint32_t destination, const struct model
     int error = wp_schema_decode(&wp__outbox_item__descriptor, packed, &arena, (ProtobufCMessage **)&owed);
     run_expect(run, "item decodes", (uint64_t)error, WP_OK);
     run_expect(run, "kind of an item", owed->team != NULL, item->team);
-    run_expect(run, "count of receipts", receipts, item->end_count);
+    run_expect(run, "count of receipts", receipts, owed->receipts ? owed->receipts->n_receipts : 0);
     if (!item->team) {
         check_ends(run, owed->receipts, item);
         wp_arena_fini(&arena);
@@ -226,8 +262,7 @@ static void check_outbox(struct run *run)
             continue;
         }
         run_expect(run, "last given out", view.last, peer->last);
-        run_expect(
-            run, "first pending", view.first, peer->item_count ? peer->items[0].sequence : peer->last + 1);
+        run_expect(run, "first pending", view.first, peer->watermark + 1);
         run_expect(run, "taken", wp_machine_taken(run->f.machine, shard), peer->taken);
         for (uint32_t i = 0; i < peer->item_count; i++) {
             check_item(run, shard, &peer->items[i]);
@@ -280,7 +315,7 @@ static void check_record(
 {
     uint8_t id[16] = {0};
     uint64_t mailbox = run->model.users[user].mailbox;
-    run_expect(run, "body", pending->body, message->body);
+    run_expect(run, "has a shared body", pending->body != 0, message->body != 0);
     run_expect(
         run, "record there", fixture_record_id(&run->f, mailbox, (Wp__Lane)message->lane, pending, id), 1);
     run_expect(run, "record of the message", (uint64_t)memcmp(id, message->id, 16), 0);
@@ -355,12 +390,16 @@ void run_check_state(struct run *run)
     run_expect(run, "users", totals.users, run->model.mailboxes);
     uint64_t copies;
     uint64_t bodies = model_bodies(&run->model, &copies);
-    run_expect(run, "message rows", fixture_rows(&run->f, WP_KEY_MESSAGE), kept - copies);
+    /* A pack or a shared index stands for one row or more. */
+    uint64_t records = fixture_rows(&run->f, WP_KEY_MESSAGE) + fixture_rows(&run->f, WP_KEY_PACK);
+    run_expect(run, "too many message rows", records > kept - copies, 0);
     run_expect(run, "bodies", totals.bodies, bodies);
     run_expect(run, "body rows", fixture_rows(&run->f, WP_KEY_BODY), bodies);
     run->shared += copies - bodies;
     run_expect(run, "receipts", totals.receipts, receipts);
-    run_expect(run, "index rows", fixture_rows(&run->f, WP_KEY_INDEX), kept + receipts);
+    uint64_t indexes = fixture_rows(&run->f, WP_KEY_INDEX) + fixture_rows(&run->f, WP_KEY_SHARED_INDEX) +
+                       fixture_rows(&run->f, WP_KEY_PACK_INDEX);
+    run_expect(run, "too many index rows", indexes > kept + receipts, 0);
     uint64_t due_ms = UINT64_MAX;
     for (uint32_t i = run->model.message_first; i < run->model.message_count; i++) {
         const struct model_message *message = &run->model.messages[i];

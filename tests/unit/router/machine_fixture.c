@@ -18,7 +18,29 @@
 #include "router/state/tables/keys.h"
 #include "tests/support/sim_store/sim.h"
 
+static void level_raise(struct fixture *f, uint32_t level)
+{
+    fixture_begin(f);
+    fixture_level(f, level);
+    assert_int_equal(fixture_apply(f)->error, WP_OK);
+}
+
 void fixture_init(struct fixture *f)
+{
+    fixture_init_shard(f, FIXTURE_SHARD, WP_FEATURE_LEVEL_MAX);
+}
+
+void fixture_init_old_level(struct fixture *f, uint32_t level)
+{
+    fixture_init_shard(f, FIXTURE_SHARD, level);
+}
+
+void fixture_upgrade(struct fixture *f)
+{
+    level_raise(f, WP_FEATURE_LEVEL_MAX);
+}
+
+void fixture_init_shard(struct fixture *f, uint32_t shard, uint32_t level)
 {
     *f = (struct fixture){
         .limits =
@@ -32,13 +54,16 @@ void fixture_init(struct fixture *f)
                 .stat_per_minute_max = 0,
                 .inactive_ms = 7u * DAY_MS,
             },
-        .shard = FIXTURE_SHARD,
+        .shard = shard,
         .time_ms = FIXTURE_START_MS,
     };
     wp_prng_init(&f->prng, 1);
     wp_arena_init(&f->arena, 64u << 20);
     f->store = wp_sim_create();
     assert_int_equal(wp_machine_create(f->store, f->shard, &f->limits, &f->machine), WP_OK);
+    if (level > WP_FEATURE_LEVEL_MIN) {
+        level_raise(f, level);
+    }
 }
 
 void fixture_fini(struct fixture *f)
@@ -592,6 +617,7 @@ void fixture_envelope(const struct fixture *f, const struct sender *sender, cons
     header.quiet = message->quiet;
     header.purpose = message->purpose;
     header.keyed = message->keyed;
+    header.passed_on = message->passed_on;
     header.lost_ms = message->lost_ms;
     header.team_epoch = message->team_epoch;
     header.ledger_entry = wp_lend_bytes(message->ledger_entry.data, message->ledger_entry.size);
@@ -793,6 +819,12 @@ uint64_t fixture_messages(const struct fixture *f)
     struct wp_machine_totals totals;
     wp_machine_totals(f->machine, &totals);
     return totals.messages;
+}
+
+uint64_t fixture_outbox_last(const struct fixture *f, uint32_t shard)
+{
+    struct wp_outbox_view view;
+    return wp_machine_outbox(f->machine, shard, &view) ? view.last : 0;
 }
 
 uint64_t fixture_hash(struct fixture *f)

@@ -17,11 +17,17 @@
 #define HOUR_MS 3600000u
 #define DAY_MS 86400000u
 
+/* Signed prekeys (device.proto) with only the fields that tell the releases apart. */
+#define PREKEY_0_2_0 "\n\002\010\001"
+#define PREKEY_0_5_0 "\n\006\040\001\050\001\060\001"
+#define PREKEY_0_6_0 "\n\010\040\001\050\001\060\001\070\001"
+#define PREKEY_CURRENT "\n\021\040\001\050\001\060\001\070\001\100\007\112\0050.7.0"
+
 struct fixture {
     struct wp_store *store;
     struct wp_machine *machine;
     struct wp_machine_limits limits;
-    uint32_t shard; /* FIXTURE_SHARD. Before the first entry, a test may change it and restart. */
+    uint32_t shard; /* FIXTURE_SHARD, unless fixture_init_shard chose another */
     uint64_t index;
     uint64_t time_ms;
     struct wp_prng prng;
@@ -60,13 +66,21 @@ struct message {
     bool quiet;
     Wp__Purpose purpose;
     bool keyed;
+    bool passed_on; /* a refusal is not rerouted */
     uint64_t lost_ms, team_epoch;
     struct wp_slice ledger_entry;
     struct sealed_for parts[16]; /* up to the first without a device */
     uint8_t id[16];              /* all zero: a fresh one is made and stands here afterwards */
 };
 
+/* Starts an empty shard at the current feature level. Its first entry is the LEVEL command. */
 void fixture_init(struct fixture *f);
+/* Starts at an earlier level instead, to write what an older release has left in a log or a store. */
+void fixture_init_old_level(struct fixture *f, uint32_t level);
+/* Raises such a shard to the current level. */
+void fixture_upgrade(struct fixture *f);
+/* The general form, for a test with several shards. */
+void fixture_init_shard(struct fixture *f, uint32_t shard, uint32_t level);
 void fixture_fini(struct fixture *f);
 /* From now on the shard is one of `shard_count`, hashed with a key of zeros (fixture_shard_of). */
 void fixture_ring(struct fixture *f, uint32_t shard_count);
@@ -171,6 +185,8 @@ void fixture_id(struct fixture *f, uint64_t time_ms, uint8_t ret_id[16]);
 /* Pending positions of a device as "1,2,5"; in a static buffer. */
 const char *fixture_pending(const struct fixture *f, uint64_t mailbox, uint32_t device, Wp__Lane lane);
 uint64_t fixture_messages(const struct fixture *f);
+/* The number of the newest item for that shard; 0 if there is none, or it is the fixture's own. */
+uint64_t fixture_outbox_last(const struct fixture *f, uint32_t shard);
 uint64_t fixture_hash(struct fixture *f);
 /* What is stored of a pending message, or NULL. Free it with wp__record_message__free_unpacked. */
 Wp__RecordMessage *fixture_record(

@@ -57,8 +57,8 @@ static bool holds(const struct model *model, const struct model_message *message
     for (uint32_t d = 1; d < user->next_device; d++) {
         const struct model_owing *owing = &message->owing[d];
         bool wants = message->lane != WP__LANE__RECEIPT || user->devices[d].receipts;
-        if (user->devices[d].exists && wants && !user->devices[d].inactive && owing->owed &&
-            !owing->set_aside) {
+        bool counts = !user->devices[d].inactive || user->devices[d].keys;
+        if (user->devices[d].exists && wants && counts && owing->owed && !owing->set_aside) {
             return true;
         }
     }
@@ -172,12 +172,12 @@ static const struct model_id *id_find(const struct model *model, uint32_t sender
     return NULL;
 }
 
-/* Drops what must go for one more id when `really`; whether that is allowed. */
-static bool make_room(struct model *model, bool really)
+/* Drops what must go to get below `bound` ids when `really`; whether that is allowed. */
+static bool make_room(struct model *model, uint64_t bound, bool really)
 {
     uint64_t count = ids_kept(model);
     uint64_t floor_ms = model->floor_ms;
-    for (uint32_t b = 0; count >= model->limits.seen_ids_max; b++) {
+    for (uint32_t b = 0; count >= bound; b++) {
         const struct model_bucket *bucket = &model->buckets[b];
         if (bucket->dropped) {
             continue;
@@ -224,7 +224,7 @@ static uint64_t rate_tokens(const struct model *model, uint32_t user)
     return tokens < full ? tokens : full;
 }
 
-static bool mailbox_has_room(const struct model *model, uint32_t user, uint64_t size)
+static bool mailbox_has_room(const struct model *model, uint32_t user, uint32_t lane, uint64_t size)
 {
     const struct model_user *found = &model->users[user];
     uint64_t least = UINT64_MAX;
@@ -253,8 +253,11 @@ static bool mailbox_has_room(const struct model *model, uint32_t user, uint64_t 
     }
     least = least == UINT64_MAX ? all : least;
     least_bytes = least_bytes == UINT64_MAX ? all_bytes : least_bytes;
-    return least < model->limits.mailbox_messages_max &&
-           least_bytes + size <= model->limits.mailbox_bytes_max;
+    uint64_t most = model->limits.mailbox_messages_max;
+    uint64_t most_bytes = model->limits.mailbox_bytes_max;
+    bool in_reserve = lane == WP__LANE__STAT && least < most + (most + 3) / 4 &&
+                      least_bytes + 4 * size <= most_bytes + most_bytes / 4;
+    return in_reserve || (least < most && least_bytes + size <= most_bytes);
 }
 
 static const struct model_device *device_of_part(
@@ -278,11 +281,32 @@ static uint32_t device_count(const struct model_user *user)
     return count;
 }
 
+/* A user who never had a device may still turn out to be a person. */
+static bool is_integration(const struct model_user *user)
+{
+    return user->kind == WP_USER_INTEGRATION && user->next_device > 1;
+}
+
+static bool is_usable(const struct model_device *device)
+{
+    return device->exists && !device->locked;
+}
+
+static bool is_unreachable(const struct model_user *user)
+{
+    for (uint32_t d = 1; d < user->next_device; d++) {
+        if (is_usable(&user->devices[d])) {
+            return false;
+        }
+    }
+    return user->kind == WP_USER_PERSON;
+}
+
 /* Whether everybody who is to read it can, and nobody else of the same name. */
 static int sealed_refusal(const struct model *model, uint32_t user, const struct model_sealed *sealed)
 {
     const struct model_user *found = &model->users[user];
-    if (found->kind == WP_USER_INTEGRATION) {
+    if (is_integration(found)) {
         return sealed->sealing ? WP_E_STALE_DEVICES : WP_OK;
     }
     if (device_count(found) == 0) {
@@ -354,6 +378,11 @@ static int submit_refusal(
         result->accepted_ms = seen->accepted_ms;
         return WP_OK;
     }
+    if (submit->lane == WP__LANE__STAT && !submit->to_team && !submit->sealed.sealing &&
+        model->users[submit->recipient].exists &&
+        sealed_refusal(model, submit->recipient, &submit->sealed) == WP_E_NO_DEVICE) {
+        return WP_E_NO_DEVICE; /* before anything else: it is escalated */
+    }
     if (submit->body_size > model->limits.body_bytes_max) {
         return WP_E_BODY_TOO_LARGE;
     }
@@ -373,7 +402,8 @@ static int submit_refusal(
     if (made_ms > model->time_ms + TEN_MINUTES_MS) {
         return WP_E_ID_IN_FUTURE;
     }
-    if (!make_room(model, false)) {
+    uint64_t quarters = submit->lane == WP__LANE__STAT ? 2 : submit->lane == WP__LANE__URGENT;
+    if (!make_room(model, model->limits.seen_ids_max * (4 + quarters) / 4, false)) {
         return WP_E_SEEN_FULL;
     }
     int unreadable = team ? WP_OK : sealed_refusal(model, submit->recipient, &submit->sealed);
@@ -389,7 +419,9 @@ static int submit_refusal(
         return team->members >> submit->sender & 1 ? WP_OK : WP_E_DENIED;
     }
     touch(model, submit->recipient);
-    return mailbox_has_room(model, submit->recipient, submit->envelope_size) ? WP_OK : WP_E_MAILBOX_FULL;
+    return mailbox_has_room(model, submit->recipient, submit->lane, submit->envelope_size)
+               ? WP_OK
+               : WP_E_MAILBOX_FULL;
 }
 
 static struct model_message *message_add(
@@ -418,6 +450,25 @@ static void appended_add(struct model *model, const struct model_message *messag
     assert(model->appended_count < 4096);
     model->appended[model->appended_count++] =
         (struct model_appended){message->user, message->lane, message->sequence};
+}
+
+static void sender_tell(
+    struct model *model, const struct model_message *message, Wp__ReceiptState state, int error)
+{
+    if (!message->refused) {
+        end_add(model, message->told, message->user, message->id, state, error);
+    }
+}
+
+/* The message has its sender and id. */
+static void message_queue(struct model *model, struct model_message *message, bool sealed)
+{
+    message->for_person = model->users[message->user].kind == WP_USER_PERSON;
+    message->sealed = sealed;
+    appended_add(model, message);
+    if (sealed && is_unreachable(&model->users[message->user])) {
+        sender_tell(model, message, WP__RECEIPT_STATE__QUEUED, WP_E_LOCKED);
+    }
 }
 
 static void trim(struct model *model, uint32_t user)
@@ -460,7 +511,7 @@ static void fan_take(struct model *model, struct model_fan *fan, uint32_t person
     refusal = refusal == WP_E_NOT_SEALED ? WP_OK : refusal; /* an integration's */
     if (!refusal) {
         touch(model, person);
-        refusal = mailbox_has_room(model, person, fan->envelope_size) ? WP_OK : WP_E_MAILBOX_FULL;
+        refusal = mailbox_has_room(model, person, fan->lane, fan->envelope_size) ? WP_OK : WP_E_MAILBOX_FULL;
     }
     if (refusal) {
         end_add(model, fan->sender, person, fan->id, WP__RECEIPT_STATE__REFUSED, refusal);
@@ -472,7 +523,7 @@ static void fan_take(struct model *model, struct model_fan *fan, uint32_t person
     memcpy(message->id, fan->id, 16);
     fan->body = fan->body ? fan->body : ++model->bodies;
     message->body = fan->body;
-    appended_add(model, message);
+    message_queue(model, message, fan->sealed.sealing);
     model->copy_count++;
     trim(model, person);
 }
@@ -498,7 +549,7 @@ static struct model_item *item_add(struct model *model, uint32_t destination)
     }
     assert(peer->item_count < MODEL_ITEMS);
     struct model_item *item = &peer->items[peer->item_count++];
-    *item = (struct model_item){.sequence = ++peer->last};
+    *item = (struct model_item){0};
     return item;
 }
 
@@ -564,17 +615,22 @@ static void receipt_take(struct model *model, const struct model_end *end)
     touch(model, user);
     for (;;) {
         uint32_t count = 0;
-        struct model_message *first = NULL;
+        struct model_message *first = NULL, *dispensable = NULL;
         for (uint32_t i = model->message_first; i < model->message_count; i++) {
             struct model_message *message = &model->messages[i];
             if (message->kept && message->user == user && message->lane == WP__LANE__RECEIPT) {
                 count++;
                 first = first ? first : message;
+                bool needed = !message->acknowledged && message->state != WP__RECEIPT_STATE__DELIVERED;
+                if (!dispensable && !needed) {
+                    dispensable = message;
+                }
             }
         }
         if (count < WP_RECEIPTS_MAX) {
             break;
         }
+        first = dispensable ? dispensable : first;
         removal_add(model, first);
         message_drop(first);
     }
@@ -636,7 +692,8 @@ void model_advance(struct model *model, uint32_t destination, uint64_t watermark
     peer->watermark = watermark;
     peer->last = watermark > peer->last ? watermark : peer->last;
     uint32_t gone = 0;
-    while (gone < peer->item_count && peer->items[gone].sequence <= watermark) {
+    while (gone < peer->item_count && peer->items[gone].sequence &&
+           peer->items[gone].sequence <= watermark) {
         free(peer->items[gone++].ends);
     }
     peer->item_count -= gone;
@@ -719,7 +776,7 @@ struct model_submit_result model_submit(struct model *model, const struct model_
     if (result.error || result.duplicate) {
         return result;
     }
-    make_room(model, true);
+    make_room(model, model->limits.seen_ids_max, true);
     id_add(model, submit->known_as, submit->id);
     if (is_limited(model, submit)) {
         rate_take(model, submit, rate_tokens(model, submit->sender_user));
@@ -734,7 +791,7 @@ struct model_submit_result model_submit(struct model *model, const struct model_
     message->told = submit->sender;
     memcpy(message->id, submit->id, 16);
     result.sequence = message->sequence;
-    appended_add(model, message);
+    message_queue(model, message, submit->sealed.sealing);
     trim(model, submit->recipient);
     return result;
 }
@@ -795,23 +852,49 @@ int model_device_add(
     return WP_OK;
 }
 
-/* What no device of a person has or will get goes back, lane by lane. */
-static void unreadable_return(struct model *model, uint32_t user)
+/* Every usable device that is not yet owed the message gets it. */
+static void pass_on(const struct model_user *user, struct model_message *message)
 {
-    const struct model_user *found = &model->users[user];
-    for (uint32_t lane = 0; lane < WP_LANE_COUNT; lane++) {
+    for (uint32_t d = 1; d < user->next_device; d++) {
+        if (is_usable(&user->devices[d]) && !message->owing[d].owed) {
+            message->owing[d] = (struct model_owing){.owed = true};
+        }
+    }
+}
+
+static void message_reroute(struct model *model, struct model_message *message, bool was_unreachable)
+{
+    const struct model_user *user = &model->users[message->user];
+    bool has_reader = false, has_prekey = false;
+    for (uint32_t d = 1; d < user->next_device; d++) {
+        has_reader = has_reader || (is_usable(&user->devices[d]) && message->owing[d].owed);
+        has_prekey = has_prekey || (is_usable(&user->devices[d]) && user->devices[d].has_prekey);
+    }
+    if (message->sealed && has_prekey && !has_reader) { /* its sender can seal it again */
+        sender_tell(model, message, WP__RECEIPT_STATE__REFUSED, WP_E_STALE_DEVICES);
+        removal_add(model, message);
+        message_drop(message);
+    } else if (message->sealed) {
+        if (is_unreachable(user) != was_unreachable) {
+            sender_tell(model, message, WP__RECEIPT_STATE__QUEUED, was_unreachable ? WP_OK : WP_E_LOCKED);
+        }
+    } else if (message->refused || (message->for_person && !has_reader)) {
+        pass_on(user, message);
+    } else if (has_prekey && !has_reader) { /* it came while the user was an integration */
+        sender_tell(model, message, WP__RECEIPT_STATE__REFUSED, WP_E_STALE_DEVICES);
+        message->refused = true;
+        pass_on(user, message);
+    }
+}
+
+/* A person's devices have changed: what waits is looked at again, lane by lane. */
+static void reroute(struct model *model, uint32_t user, bool was_unreachable)
+{
+    for (uint32_t lane = 0; lane < WP_LANE_COUNT && model->users[user].kind == WP_USER_PERSON; lane++) {
         for (uint32_t i = model->message_first; i < model->message_count; i++) {
             struct model_message *message = &model->messages[i];
-            bool reader =
-                !message->kept || message->user != user || message->lane != lane || message->acknowledged;
-            for (uint32_t d = 1; d < found->next_device && !reader; d++) {
-                reader = found->devices[d].exists && message->owing[d].owed;
-            }
-            if (!reader) {
-                end_add(
-                    model, message->told, user, message->id, WP__RECEIPT_STATE__REFUSED, WP_E_STALE_DEVICES);
-                removal_add(model, message);
-                message_drop(message);
+            if (message->kept && message->user == user && message->lane == lane && !message->acknowledged) {
+                message_reroute(model, message, was_unreachable);
             }
         }
     }
@@ -840,13 +923,13 @@ int model_device_remove(struct model *model, uint32_t user, const char *name)
     struct model_user *found = &model->users[user];
     found->epoch_floor =
         device->epoch > 0 && device->epoch >= found->epoch_floor ? device->epoch + 1 : found->epoch_floor;
+    bool was_unreachable = is_unreachable(found);
     device->exists = false;
-    if (found->kind == WP_USER_PERSON && device_count(found) > 0) {
-        unreadable_return(model, user);
-    }
+    reroute(model, user, was_unreachable);
     for (uint32_t i = model->message_first; i < model->message_count; i++) {
         struct model_message *message = &model->messages[i];
-        if (message->kept && message->user == user && !message->acknowledged) {
+        bool rerouted = found->kind == WP_USER_PERSON && message->lane != WP__LANE__RECEIPT;
+        if (message->kept && message->user == user && !message->acknowledged && !rerouted) {
             adopt(found, message);
         }
     }
@@ -933,7 +1016,7 @@ static void acknowledge(struct model *model, uint32_t user, uint32_t number, uin
         if (message->kept && message->user == user && message->lane == lane &&
             message->sequence == sequence && message->owing[number].owed) {
             if (!message->acknowledged && lane < WP_LANE_COUNT) {
-                end_add(model, message->told, user, message->id, WP__RECEIPT_STATE__DELIVERED, WP_OK);
+                sender_tell(model, message, WP__RECEIPT_STATE__DELIVERED, WP_OK);
             }
             message->owing[number] = (struct model_owing){0};
             message->acknowledged = true;
@@ -1000,7 +1083,7 @@ void model_expire(struct model *model, uint32_t limit, uint32_t *ret_expired, bo
         removal_add(model, first);
         if (!first->acknowledged && first->lane < WP_LANE_COUNT) {
             ++*ret_expired;
-            end_add(model, first->told, first->user, first->id, WP__RECEIPT_STATE__EXPIRED, WP_OK);
+            sender_tell(model, first, WP__RECEIPT_STATE__EXPIRED, WP_OK);
         }
         message_drop(first);
     }
@@ -1091,7 +1174,7 @@ int model_grant_add(struct model *model, uint32_t user, uint32_t number, uint64_
     if (same && !same->used && same->expires_ms == expires_ms) {
         return WP_OK;
     }
-    if (expires_ms > model->time_ms + WINDOW_MS || expires_ms <= model->time_ms) {
+    if (expires_ms > model->time_ms + 31 * WINDOW_MS || expires_ms <= model->time_ms) {
         return expires_ms <= model->time_ms ? WP_E_LINK_EXPIRED : WP_E_INVALID;
     }
     if (found->kind == WP_USER_INTEGRATION && device_count(found) > 0) {
@@ -1147,6 +1230,7 @@ struct model_attach_result model_enrol(
         return result;
     }
     bool first = device_count(found) == 0;
+    bool was_unreachable = is_unreachable(found);
     number = found->next_device++;
     assert(found->next_device <= MODEL_DEVICES);
     struct model_device *device = &found->devices[number];
@@ -1161,7 +1245,7 @@ struct model_attach_result model_enrol(
         }
     }
     found->kind = WP_USER_PERSON;
-    unreadable_return(model, user);
+    reroute(model, user, was_unreachable);
     return model_attach(model, user, name, false, token_ms, 0);
 }
 
@@ -1170,7 +1254,9 @@ int model_lock(struct model *model, uint32_t user, const char *name, bool locked
     uint32_t number;
     struct model_device *device = model_device(model, user, name, &number);
     if (device) {
+        bool was_unreachable = is_unreachable(&model->users[user]);
         device->locked = locked;
+        reroute(model, user, was_unreachable);
     }
     return device ? WP_OK : WP_E_NOT_FOUND;
 }
@@ -1187,6 +1273,10 @@ int model_prekeys_put(
     uint32_t count = to >= first ? to - first + 1 : 0;
     if (device->one_time_count + count > WP_ONE_TIME_KEYS_MAX) {
         return WP_E_FULL;
+    }
+    if (!device->has_prekey) {
+        device->has_prekey = true;
+        reroute(model, user, is_unreachable(&model->users[user]));
     }
     device->one_time_count += count;
     device->one_time_last += count;

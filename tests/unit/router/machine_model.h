@@ -1,5 +1,7 @@
 /* The state machine said again, as plainly as possible: every message has a line for every device, every rule
- * is a loop over all of them. Slow, small and obviously what router/README.md and architecture.md say. */
+ * is a loop over all of them. Slow, small and obviously what router/README.md and architecture.md say.
+ *
+ * It has mailboxes but no pages, and so neither notices nor signals. tests/explore has those. */
 #ifndef WP_TESTS_UNIT_MACHINE_MODEL_H
 #define WP_TESTS_UNIT_MACHINE_MODEL_H
 
@@ -56,6 +58,9 @@ struct model_message {
     uint64_t body; /* number of the body that it shares; 0 = none */
     bool kept;
     bool acknowledged;
+    bool for_person;  /* it was queued when its user was one */
+    bool sealed;
+    bool refused; /* it has had its receipt, and is kept to be shown as a notice */
     uint8_t id[16];
     uint32_t told; /* person who hears how it ends; of a receipt: whose end it tells */
     uint32_t state;
@@ -89,7 +94,7 @@ struct model_fan {
 };
 
 struct model_item {
-    uint64_t sequence;
+    uint64_t sequence; /* 0 until its entry is applied: signals take numbers too (run_outbox_number) */
     bool team;
     struct model_fan fan;
     struct model_end *ends;
@@ -125,6 +130,7 @@ struct model_device {
     uint64_t active_ms;
     uint32_t keys; /* of an enrolled device; 0 = it has a secret */
     bool locked;
+    bool has_prekey;
     uint64_t token_ms;
     uint64_t connection;
     uint32_t one_time_last;

@@ -13,6 +13,7 @@
 #include "base/error.h"
 #include "proto/address.h"
 #include "proto/frame.h"
+#include "router/state/traces/traces.h"
 #include "tests/unit/router/machine_run.h"
 
 static const char *const device_names[] = {"a", "b", "c", "d"};
@@ -20,6 +21,11 @@ static const char *const team_names[MODEL_TEAMS] = {"t0", "t1", "t2"};
 /* Two senders are users of the shard and hear how their messages end, the others are told through the outbox.
  */
 static const uint32_t sender_people[SENDER_USERS] = {0, 1, 6, 7, 8};
+
+/* The cluster queues notices of its own for the persons of a STAT or of a sealed urgent message, and the
+ * model has none. So only these users become persons, and such messages go only to other users, or to team 0,
+ * which these never join. */
+#define MAY_BE_PERSONS 0x2Eu
 
 uint64_t run_below(struct run *run, uint64_t bound)
 {
@@ -46,6 +52,20 @@ bool run_chance(struct run *run, uint64_t percent)
 static uint32_t skewed(struct run *run, uint32_t bound)
 {
     return (uint32_t)run_below(run, 1 + run_below(run, bound));
+}
+
+static uint32_t members_allowed(uint32_t team)
+{
+    return team == 0 ? ~MAY_BE_PERSONS : UINT32_MAX;
+}
+
+/* For a message that can reach `users`. */
+static Wp__Lane lane_choose(struct run *run, uint32_t users, bool sealed)
+{
+    if (!(users & MAY_BE_PERSONS)) {
+        return (Wp__Lane)run_below(run, WP_LANE_COUNT);
+    }
+    return sealed || run_chance(run, 50) ? WP__LANE__ROUTINE : WP__LANE__URGENT;
 }
 
 static void id_choose(struct run *run, uint32_t stream, uint8_t id[16])
@@ -115,7 +135,7 @@ static void do_submit(struct run *run)
     struct message message = {
         .recipient = asked.to_team ? team_names[asked.recipient] : people[asked.recipient],
         .to_team = asked.to_team,
-        .lane = (Wp__Lane)run_below(run, WP_LANE_COUNT),
+        .passed_on = true,
         .ttl_ms = run_chance(run, 70)   ? run_below(run, 90 * MINUTE_MS)
                   : run_chance(run, 80) ? 0
                                         : 3ull * HOUR_MS,
@@ -131,6 +151,8 @@ static void do_submit(struct run *run)
     char names[MODEL_PARTS][80];
     uint32_t members = asked.to_team ? run->model.teams[asked.recipient].members : 1u << asked.recipient;
     seal(run, members, &asked.sealed, &message, names);
+    uint32_t reachable = asked.to_team ? members_allowed(asked.recipient) : members;
+    message.lane = lane_choose(run, reachable, message.sealing);
     struct sender sender = {.user = people[asked.sender], .device = asked.stream % 2 ? "d1" : "d0"};
     struct wp_buffer envelope = WP_BUFFER_INIT;
     fixture_envelope(&run->f, &sender, &message, &envelope);
@@ -220,8 +242,9 @@ static void do_attach(struct run *run)
 static void do_grant(struct run *run)
 {
     static const uint64_t lives_ms[] = {
-        0, 10 * MINUTE_MS, 10 * MINUTE_MS, 5 * HOUR_MS, 5 * HOUR_MS, 25 * HOUR_MS};
+        0, 10 * MINUTE_MS, 10 * MINUTE_MS, 5 * HOUR_MS, 5 * HOUR_MS, 32ull * DAY_MS};
     uint32_t user = skewed(run, MODEL_USERS);
+    user |= !(MAY_BE_PERSONS >> user & 1);
     uint8_t number = run_chance(run, 10) ? run->grants : ++run->grants;
     uint64_t life_ms = lives_ms[run_below(run, 6)];
     fixture_grant_add(&run->f, people[user], number, life_ms);
@@ -281,7 +304,7 @@ static void do_prekeys(struct run *run)
     uint32_t from = last + 1 - (uint32_t)run_below(run, last < 3 ? last + 1 : 4); /* some come again */
     uint32_t to = from + (uint32_t)run_below(run, 8);
     number += run_chance(run, 5);
-    fixture_prekeys_put(&run->f, people[user], name, number, "\n\001p", from, to);
+    fixture_prekeys_put(&run->f, people[user], name, number, PREKEY_CURRENT, from, to);
     run->expected[run->command].error = model_prekeys_put(&run->model, user, name, number, from, to);
     run->expected[run->command].one_time_left = device ? device->one_time_count : 0;
     run->expected[run->command].one_time_last = device ? device->one_time_last : 0;
@@ -337,7 +360,7 @@ static void do_members(struct run *run)
 {
     uint32_t team = (uint32_t)run_below(run, MODEL_TEAMS);
     bool add = run_chance(run, 65);
-    uint32_t bits = crowd(run);
+    uint32_t bits = crowd(run) & members_allowed(team);
     const char *names[MODEL_PEOPLE];
     size_t count = 0;
     for (uint32_t person = 0; person < MODEL_PEOPLE; person++) {
@@ -380,18 +403,18 @@ static void source_team(struct run *run, struct model_item *item, struct wp_buff
     item->team = true;
     item->fan = (struct model_fan){
         .sender = (uint32_t)run_below(run, MODEL_PEOPLE),
-        .lane = (uint32_t)run_below(run, WP_LANE_COUNT),
         .accepted_ms = run->f.time_ms - run_below(run, MINUTE_MS),
         .expires_ms = run->f.time_ms - MINUTE_MS + run_below(run, HOUR_MS),
         .recipients = (uint32_t)run_below(run, 1u << MODEL_USERS),
     };
     fixture_id(&run->f, run->f.time_ms, item->fan.id);
-    struct message message = {.recipient = "far", .to_team = true, .body_size = run_below(run, 200)};
-    message.lane = (Wp__Lane)item->fan.lane;
+    struct message message = {.recipient = "far", .to_team = true, .passed_on = true};
+    message.body_size = run_below(run, 200);
     memcpy(message.id, item->fan.id, sizeof message.id);
     char names[MODEL_PARTS][80];
     item->fan.sealed = (struct model_sealed){0};
     seal(run, item->fan.recipients, &item->fan.sealed, &message, names);
+    item->fan.lane = message.lane = lane_choose(run, item->fan.recipients, message.sealing);
     struct sender sender = {.user = people[item->fan.sender], .device = "d"};
     struct wp_buffer envelope = WP_BUFFER_INIT;
     fixture_envelope(&run->f, &sender, &message, &envelope);
@@ -491,7 +514,9 @@ static void do_advance(struct run *run)
     const struct model_peer *peer = &run->model.peers[number];
     uint64_t watermark = peer->watermark + run_below(run, peer->last - peer->watermark + 1);
     watermark -= watermark > 0 && run_chance(run, 10);
-    watermark += run_chance(run, 2) && watermark == peer->last ? 2 : 0; /* this shard forgot some */
+    if (run->command == 0 && watermark == peer->last && run_chance(run, 8)) {
+        watermark += 2; /* this shard forgot some */
+    }
     fixture_advance(&run->f, number, watermark);
     model_advance(&run->model, number, watermark);
 }
@@ -500,6 +525,26 @@ static void do_idle_check(struct run *run)
 {
     fixture_idle_check(&run->f);
     model_idle_check(&run->model);
+}
+
+/* An entry's second delivery of a team's message joins the receipt of its first, unless a notice has come
+ * between them. The model cannot know that, so there is no second (test_machine_shared_index.c has it). */
+static bool delivery_admit(struct run *run, uint32_t user, uint32_t lane, uint64_t position)
+{
+    for (uint32_t i = run->model.message_first; i < run->model.message_count; i++) {
+        const struct model_message *copy = &run->model.messages[i];
+        if (!copy->kept || !copy->body || copy->user != user || copy->lane != lane ||
+            copy->sequence != position) {
+            continue;
+        }
+        for (uint32_t k = 0; k < run->delivered_count; k++) {
+            if (memcmp(run->delivered[k], copy->id, 16) == 0) {
+                return false;
+            }
+        }
+        memcpy(run->delivered[run->delivered_count++], copy->id, 16);
+    }
+    return true;
 }
 
 static void do_cursors(struct run *run)
@@ -518,15 +563,16 @@ static void do_cursors(struct run *run)
         model_cursor(&run->model, found->mailbox, device, lane, NULL, 0, sent, overdue);
         return;
     }
-    uint64_t positions[8];
+    uint64_t positions[POSITIONS_MAX];
     uint32_t count = 0;
     uint64_t after = 0;
-    for (uint32_t i = (uint32_t)run_below(run, 8); i > 0; i--) {
+    for (uint32_t i = (uint32_t)run_below(run, POSITIONS_MAX); i > 0; i--) {
         const struct model_message *next = found->devices[device].exists
                                                ? model_next_pending(&run->model, user, device, lane, after, 0)
                                                : NULL;
         bool wild = !next || run_chance(run, 10);
-        positions[count++] = wild ? run_below(run, tail + 3) : next->sequence;
+        positions[count] = wild ? run_below(run, tail + 3) : next->sequence;
+        count += delivery_admit(run, user, lane, positions[count]);
         after = next ? next->sequence + run_below(run, 2) : after;
     }
     fixture_acknowledge(&run->f, found->mailbox, device, (Wp__Lane)lane, positions, count);
@@ -552,6 +598,7 @@ struct wp_machine_limits run_limits(uint64_t number)
         .stat_per_minute_max = number % 3,
         .inactive_ms = 3u * HOUR_MS,
         .shard_count = MODEL_SHARDS,
+        .trace_lanes = WP_TRACE_OFF,
     };
 }
 
@@ -623,6 +670,7 @@ static uint32_t storm_add(struct run *run)
 
 uint32_t run_commands_add(struct run *run)
 {
+    run->delivered_count = 0;
     if (run_chance(run, 8)) {
         return storm_add(run);
     }

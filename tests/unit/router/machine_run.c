@@ -45,6 +45,7 @@ void run_entry(struct run *run)
     run->dropped += run->model.removal_count - removals_before;
     fixture_apply(&run->f);
     run_check_results(run, &run->f.applied, count);
+    run_outbox_number(run);
     wp_arena_reset(&run->twin.arena);
     struct wp_slice entry = wp_slice(run->f.entry.data, run->f.entry.size);
     int error = wp_machine_apply(

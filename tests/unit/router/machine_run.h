@@ -10,6 +10,7 @@
 #define SENDER_USERS 5u
 #define STREAMS (SENDER_USERS * 2u)
 #define COMMANDS_MAX 8u
+#define POSITIONS_MAX 8u /* in one acknowledgement */
 #define HISTORY 64u
 #define SOURCE_ITEMS 8u
 
@@ -33,6 +34,8 @@ struct run {
     uint8_t history[STREAMS][HISTORY][16]; /* ids that each stream used lately */
     uint32_t history_count[STREAMS];
     struct source sources[MODEL_SHARDS + 1];
+    uint8_t delivered[COMMANDS_MAX * POSITIONS_MAX][16]; /* ids of the copies that the entry acknowledges */
+    uint32_t delivered_count;
     /* What the model expects of the entry being built. */
     struct {
         uint8_t type;
@@ -91,6 +94,8 @@ struct wp_machine_limits run_limits(uint64_t number);
 
 void run_expect(const struct run *run, const char *what, uint64_t actual, uint64_t expected);
 void run_check_results(struct run *run, const struct wp_applied *applied, uint32_t count);
+/* After an entry: gives the model's new items the numbers that they have among the pages' signals. */
+void run_outbox_number(struct run *run);
 void run_check_state(struct run *run);
 
 #endif

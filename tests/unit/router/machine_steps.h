@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "router/state/directory/users.h"
+#include "router/state/intake/intake.h"
 #include "router/state/tables/keys.h"
 #include "tests/support/test.h"
 #include "tests/unit/router/machine_fixture.h"
@@ -52,12 +53,11 @@ static inline void pass(uint64_t time_ms)
 }
 
 /* Follows fixture_init. A STAT is overdue after DEADLINE_MS, and Desk is the last resort. */
-static inline void paging_start(uint32_t level)
+static inline void paging_start(void)
 {
     f.limits.stat_deadline_s = DEADLINE_MS / 1000;
     snprintf(f.limits.default_cover, sizeof f.limits.default_cover, "desk");
     fixture_restart(&f);
-    assert_int_equal(APPLY(level, level), WP_OK);
 }
 
 static inline struct wp_mailbox *mailbox(const char *user)
@@ -70,24 +70,27 @@ static inline struct wp_device *newest_phone(const char *user)
     return mailbox(user)->devices[mailbox(user)->device_count - 1];
 }
 
-/* Without `notices`, the newest phone is of release 0.1.0. */
-static inline void phone_subscribe(const char *user, bool notices)
+static inline void phone_subscribe(const char *user)
 {
     Wp__CommandSubscribe command = WP__COMMAND_SUBSCRIBE__INIT;
     command.user = wp_lend_text(user);
     command.device = newest_phone(user)->name;
     command.epoch = newest_phone(user)->epoch;
-    command.inbox = command.receipts = true;
-    command.notices = notices;
+    command.inbox = command.receipts = command.notices = true;
     assert_int_equal(apply(WP_COMMAND_SUBSCRIBE, &command.base), WP_OK);
 }
 
-/* The newest phone comes into service: it subscribes and publishes a prekey. */
-static inline void phone_ready(const char *user, bool notices)
+static inline void prekey_put(const char *user, const char *prekey)
 {
     const struct wp_device *phone = newest_phone(user);
-    phone_subscribe(user, notices);
-    assert_int_equal(APPLY(prekeys_put, user, phone->name, phone->number, "\n\001p", 0, 0), WP_OK);
+    assert_int_equal(APPLY(prekeys_put, user, phone->name, phone->number, prekey, 0, 0), WP_OK);
+}
+
+/* The newest phone comes into service: it subscribes and publishes a prekey. */
+static inline void phone_ready(const char *user)
+{
+    phone_subscribe(user);
+    prekey_put(user, PREKEY_CURRENT);
 }
 
 static inline void cover_set(const char *address, const char *cover)
@@ -120,7 +123,7 @@ static inline void person_enrol(const char *user, uint8_t key)
 {
     assert_int_equal(APPLY(user_add, user), WP_OK);
     assert_int_equal(fixture_enrol_now(&f, user, "phone", key)->error, WP_OK);
-    phone_ready(user, true);
+    phone_ready(user);
 }
 
 static inline int duty_off_until(const char *user, const char *cover, uint64_t until_ms)
@@ -162,6 +165,21 @@ static inline int page_answer(
     command.device = wp_lend_text("phone");
     command.message = &ask;
     return apply(type, &command.base);
+}
+
+/* The user's phone reports that a page has been opened. Every sender but Lab is a person. */
+static inline void page_open(const char *user, const char *sender, const uint8_t *id)
+{
+    ProtobufCBinaryData page = wp_lend_bytes(id, WP_UUID_SIZE);
+    Wp__ReadAsk ask = WP__READ_ASK__INIT;
+    Wp__CommandRead command = WP__COMMAND_READ__INIT;
+    ask.sender = wp_lend_text(sender);
+    ask.from_person = strcmp(sender, "lab") != 0;
+    ask.ids = &page;
+    ask.n_ids = 1;
+    command.user = wp_lend_text(user);
+    command.pages = &ask;
+    assert_int_equal(apply(WP_COMMAND_READ, &command.base), WP_OK);
 }
 
 static inline uint32_t overdue_count(void)

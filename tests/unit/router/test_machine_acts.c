@@ -1,4 +1,4 @@
-/* A page's home decides: acts, their texts and enclosures, and the published status (from feature level 6).
+/* A page's home decides: acts, their texts and enclosures, and the published status.
  * Every test ends by loading the shard again, and so does each passing of time. */
 #include <jansson.h>
 
@@ -19,8 +19,6 @@
 #define VERDICT(name) WP__ACT_REPLY__VERDICT__##name
 #define EVERYBODY NAMES("ann", "bob", "cem", "dev", "desk")
 #define NOBODY NAMES(NULL)
-#define SENDS_ACTS "\n\004\060\001\070\001"
-#define ONLY_REPORTS "\n\002\060\001"
 
 struct sent {
     uint8_t id[WP_UUID_SIZE];
@@ -33,24 +31,16 @@ static Wp__Header next;      /* Further members of the next page's header. */
 static Wp__ActReply *answer; /* To the last act. */
 static struct wp_page_state_reply listing;
 
-static void prekey_put(const char *user, const char *prekey)
-{
-    const struct wp_device *phone = newest_phone(user);
-    assert_int_equal(APPLY(prekeys_put, user, phone->name, phone->number, prekey, 0, 0), WP_OK);
-}
-
 /* Old has a client of release 0.5.0. Bob and Cem are in #icu, and Desk is the last resort. */
-static void staff_start(uint32_t level)
+static void staff_start(void)
 {
-    fixture_init(&f);
     f.limits.urgent_deadline_s = URGENT_MS / 1000;
-    paging_start(level);
+    paging_start();
     memset(heard, 0, sizeof heard);
     for (size_t i = 0; i < sizeof people / sizeof people[0]; i++) {
         person_enrol(people[i], (uint8_t)(i + 1));
-        prekey_put(people[i], SENDS_ACTS);
     }
-    prekey_put("old", ONLY_REPORTS);
+    prekey_put("old", PREKEY_0_5_0);
     fixture_user(&f, "lab", 1);
     ann = attached("ann", "phone");
     lab = attached("lab", "d1");
@@ -65,14 +55,17 @@ static void staff_start(uint32_t level)
 static int set_up(void **state)
 {
     (void)state;
-    staff_start(6);
+    fixture_init(&f);
+    staff_start();
     return 0;
 }
 
-static int set_up_at_level_5(void **state)
+/* Level 6, at which an upgrade begins, takes a stored prekey of release 0.5.0 for a client in service. */
+static int set_up_at_level_6(void **state)
 {
     (void)state;
-    staff_start(5);
+    fixture_init_old_level(&f, 6);
+    staff_start();
     return 0;
 }
 
@@ -345,17 +338,8 @@ static void store(const char *user)
 
 static void open_by_read(const char *user, const struct sent *page)
 {
-    ProtobufCBinaryData id = wp_lend_bytes(page->id, WP_UUID_SIZE);
-    Wp__ReadAsk ask = WP__READ_ASK__INIT;
-    Wp__CommandRead command = WP__COMMAND_READ__INIT;
-    ask.sender = wp_lend_text(page->sender);
-    ask.from_person = strcmp(page->sender, "ann") == 0;
-    ask.ids = &id;
-    ask.n_ids = 1;
-    command.user = wp_lend_text(user);
-    command.pages = &ask;
     store(user);
-    assert_int_equal(apply(WP_COMMAND_READ, &command.base), WP_OK);
+    page_open(user, page->sender, page->id);
 }
 
 static int old_answer(uint8_t type, const char *user, const struct sent *page)
@@ -620,10 +604,10 @@ TEST(a_new_phone_is_replayed_the_last_status_once_it_can_show_one)
     struct link link = {0};
     assert_int_equal(link_add(&link), WP_OK);
     assert_int_equal(link_use(&link, "new"), WP_OK);
-    prekey_put("bob", ONLY_REPORTS);
+    prekey_put("bob", PREKEY_0_5_0);
     assert_string_equal(
         fixture_pending(&f, mailbox("bob")->number, newest_phone("bob")->number, ROUTINE), "3");
-    prekey_put("bob", SENDS_ACTS);
+    prekey_put("bob", PREKEY_CURRENT);
     assert_string_equal(
         fixture_pending(&f, mailbox("bob")->number, newest_phone("bob")->number, ROUTINE), "2,3");
     assert_string_equal(lane_of("bob", ROUTINE), "status notice!"); /* The notice is of the new device. */
@@ -1011,7 +995,7 @@ TEST(a_team_is_broadcast_to_unless_its_members_are_listed)
 
 /* Pages without a home. */
 
-TEST(an_older_device_gets_no_status_and_makes_the_page_homeless)
+TEST_WITH(an_older_device_gets_no_status_and_makes_the_page_homeless, set_up_at_level_6, tear_down)
 {
     const struct sent page = taken_page(URGENT);
     FORWARD("bob", &page, "old", .planned = NAMES("ann", "old"));
@@ -1025,7 +1009,7 @@ TEST(an_older_device_gets_no_status_and_makes_the_page_homeless)
     assert_null(status_for("bob"));
 }
 
-TEST(an_older_device_that_was_locked_or_new_gets_no_status)
+TEST_WITH(an_older_device_that_was_locked_or_new_gets_no_status, set_up_at_level_6, tear_down)
 {
     const struct sent page = page_send(&ann, "old", STAT);
     APPLY(lock, "old", "phone", true);
@@ -1033,12 +1017,12 @@ TEST(an_older_device_that_was_locked_or_new_gets_no_status)
     ACT("ann", &page, WP_ACT_DONE);
     assert_string_equal(lane_of("old", ROUTINE), "status");
     APPLY(lock, "old", "phone", false);
-    prekey_put("old", ONLY_REPORTS);
+    prekey_put("old", PREKEY_0_5_0);
     assert_string_equal(fixture_pending(&f, mailbox("old")->number, 1, ROUTINE), "");
     assert_string_equal(fixture_pending(&f, mailbox("old")->number, 2, ROUTINE), "");
 }
 
-TEST(an_older_clients_opening_ends_the_following_of_a_role)
+TEST_WITH(an_older_clients_opening_ends_the_following_of_a_role, set_up_at_level_6, tear_down)
 {
     holder_set("old");
     const struct sent page = page_send(&ann, "%cardio", ROUTINE);
@@ -1124,10 +1108,13 @@ TEST(a_systems_routine_page_that_never_started_is_unknown)
     ACT("bob", &result, WP_ACT_TAKE, .refusal = WP_E_NOT_FOUND);
 }
 
-TEST_WITH(a_page_from_level_5_stays_homeless, set_up_at_level_5, tear_down)
+/* Stored data: the page is open during the upgrade. */
+TEST_WITH(a_page_from_level_5_stays_homeless, NULL, tear_down)
 {
+    fixture_init_old_level(&f, 5);
+    staff_start();
     const struct sent page = page_send(&ann, "bob", STAT);
-    assert_int_equal(APPLY(level, 6), WP_OK);
+    fixture_upgrade(&f);
     ACT("bob", &page, WP_ACT_TAKE);
     assert_int_equal(answer->verdict, VERDICT(HOMELESS));
     assert_int_equal(page_of(&page)->state, WP_PAGE_WAITING);
@@ -1251,7 +1238,7 @@ static void signal_receive(const Wp__TraceSignal *signal)
         APPLY(transfer, far_shard, wp_machine_taken(f.machine, far_shard) + 1, &packed, 1), WP_OK);
 }
 
-TEST(a_status_crosses_shards_and_an_older_device_is_reported_to_the_home)
+TEST_WITH(a_status_crosses_shards_and_an_older_device_is_reported_to_the_home, set_up_at_level_6, tear_down)
 {
     char near[] = "near-a", far[] = "far-a";
     fixture_ring(&f, 4);
@@ -1259,7 +1246,6 @@ TEST(a_status_crosses_shards_and_an_older_device_is_reported_to_the_home)
     name_find(far, false);
     far_shard = fixture_shard_of(&f, far);
     person_enrol(near, 20);
-    prekey_put(near, SENDS_ACTS);
     const struct sent page = page_send(&lab, near, URGENT);
     FORWARD(near, &page, far);
     Wp__TraceSignal *signal = last_signal();

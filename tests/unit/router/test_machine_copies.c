@@ -20,7 +20,6 @@ static int set_up(void **state)
     f.limits.stat_deadline_s = 120;
     fixture_restart(&f);
     fixture_begin(&f);
-    fixture_level(&f, 3);
     fixture_user_add(&f, "ann");
     fixture_user_add(&f, "bob");
     fixture_user_add(&f, "noor");
@@ -95,9 +94,6 @@ TEST(members_share_one_body_and_each_has_one_outcome)
 TEST(a_page_follows_somebody_who_joined_after_the_gateway_read_the_members)
 {
     struct wp_team_view team;
-    fixture_begin(&f);
-    fixture_level(&f, 5);
-    fixture_apply(&f);
     person_enrol("cem", 3);
     person_enrol("dev", 4);
     assert_int_equal(APPLY(members_add, "icu", MEMBERS("cem"), 1), WP_OK);

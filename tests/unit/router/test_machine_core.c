@@ -102,11 +102,8 @@ static void test_strange_acknowledgements_do_nothing(void **state)
     fixture_fini(&f);
 }
 
-static bool session_after_subscribe(struct fixture *f, uint32_t level, bool inbox)
+static bool session_after_subscribe(struct fixture *f, bool inbox)
 {
-    fixture_begin(f);
-    fixture_level(f, level);
-    fixture_apply(f);
     uint64_t epoch = fixture_attach_now(f, "lab", "d1")->attach.epoch;
     fixture_begin(f);
     fixture_subscribe(f, "lab", "d1", epoch, inbox);
@@ -115,17 +112,16 @@ static bool session_after_subscribe(struct fixture *f, uint32_t level, bool inbo
     return fixture_attach_now(f, "lab", "d1")->attach.session_present;
 }
 
-static void test_an_empty_subscribe_keeps_a_session_from_level_5(void **state)
+static void test_an_empty_subscribe_keeps_a_session(void **state)
 {
     (void)state;
     struct fixture f;
     fixture_init(&f);
     fixture_user(&f, "lab", 1);
-    assert_false(session_after_subscribe(&f, 4, false));
-    assert_true(session_after_subscribe(&f, 5, false));
-    assert_true(session_after_subscribe(&f, 5, true));
-    assert_false(session_after_subscribe(&f, 5, false)); /* It has unsubscribed, and may wait for a 0. */
-    assert_true(session_after_subscribe(&f, 5, false));
+    assert_true(session_after_subscribe(&f, false));
+    assert_true(session_after_subscribe(&f, true));
+    assert_false(session_after_subscribe(&f, false)); /* It has unsubscribed, and may wait for a 0. */
+    assert_true(session_after_subscribe(&f, false));
     fixture_begin(&f);
     fixture_attach(&f, "lab", "d1", true);
     assert_false(fixture_apply(&f)->attach.session_present);
@@ -259,11 +255,10 @@ static void test_where_a_new_device_begins(void **state)
     (void)state;
     struct fixture f;
     fixture_init(&f);
-    uint64_t bob = fixture_user(&f, "bob", 0);
+    uint64_t bob = fixture_user(&f, "bob", 1);
     struct sender ann = {.user = "ann", .device = "d1", .epoch = 1};
     fixture_fill(&f, &ann, "bob", WP__LANE__ROUTINE, 2);
     fixture_begin(&f);
-    fixture_device_add(&f, "bob", "first");
     fixture_device_add(&f, "bob", "second");
     fixture_apply(&f);
     assert_string_equal(fixture_pending(&f, bob, 1, WP__LANE__ROUTINE), "1,2");
@@ -274,7 +269,7 @@ static void test_where_a_new_device_begins(void **state)
     /* The lost phone goes: what only it would have got comes to the other one. */
     fixture_acknowledge_one(&f, bob, 1, WP__LANE__ROUTINE, 1);
     fixture_begin(&f);
-    fixture_device_remove(&f, "bob", "first");
+    fixture_device_remove(&f, "bob", "d1");
     fixture_apply(&f);
     assert_string_equal(fixture_pending(&f, bob, 2, WP__LANE__ROUTINE), "2,3");
     fixture_restart(&f);
@@ -364,7 +359,7 @@ int main(void)
         cmocka_unit_test(test_every_device_gets_it),
         cmocka_unit_test(test_strange_acknowledgements_do_nothing),
         cmocka_unit_test(test_attach_and_subscribe),
-        cmocka_unit_test(test_an_empty_subscribe_keeps_a_session_from_level_5),
+        cmocka_unit_test(test_an_empty_subscribe_keeps_a_session),
         cmocka_unit_test(test_users_and_devices),
         cmocka_unit_test(test_removed_device_comes_back_as_another),
         cmocka_unit_test(test_where_a_new_device_begins),

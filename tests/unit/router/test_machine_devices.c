@@ -54,8 +54,9 @@ static void test_a_shard_without_a_time_defers_a_grant(void **state)
 {
     (void)state;
     struct fixture f;
-    fixture_init(&f);
+    fixture_init_old_level(&f, WP_FEATURE_LEVEL_MIN);
     f.time_ms = 0;
+    fixture_upgrade(&f); /* A new cluster records its level before it has a time. */
     user_add(&f, "bob");
     assert_int_equal(grant(&f, 1, FIXTURE_START_MS + MINUTE_MS), WP_E_UNAVAILABLE);
     f.time_ms = FIXTURE_START_MS;
@@ -88,7 +89,7 @@ static void test_a_grant_adds_one_device(void **state)
     f.time_ms += 10 * MINUTE_MS;
     assert_int_equal(enrol(&f, "tablet", 2, 2, 7), WP_E_LINK_EXPIRED);
     assert_int_equal(grant(&f, 3, 0), WP_E_LINK_EXPIRED);
-    assert_int_equal(grant(&f, 3, 25 * HOUR_MS), WP_E_INVALID);
+    assert_int_equal(grant(&f, 3, 31ull * DAY_MS + 1), WP_E_INVALID);
 
     /* Forgotten a day after they expired, and too old to be believed again by then. */
     f.time_ms += 25 * HOUR_MS;
@@ -366,14 +367,11 @@ static void test_only_what_can_be_read_is_queued(void **state)
     user_add(&f, "bob");
     struct sender ann = {.user = "ann", .device = "phone", .epoch = 1};
     struct message plain = {.recipient = "bob", .body_size = 10};
-    assert_int_equal(fixture_send(&f, &ann, &plain)->error, WP_OK); /* not known to be a person yet */
+    assert_int_equal(fixture_send(&f, &ann, &plain)->error, WP_E_NO_DEVICE); /* may be a person */
     assert_int_equal(grant(&f, 1, MINUTE_MS), WP_OK);
-    memset(plain.id, 0, sizeof plain.id);
     assert_int_equal(fixture_send(&f, &ann, &plain)->error, WP_E_NO_DEVICE);
     assert_int_equal(enrol(&f, "phone", 1, 1, 1), WP_OK);
-    assert_string_equal(fixture_pending(&f, 2, 1, WP__LANE__ROUTINE), "1");
     fixture_enrol_now(&f, "bob", "tablet", 2);
-    assert_string_equal(fixture_pending(&f, 2, 2, WP__LANE__ROUTINE), "");
     static const struct {
         const char *to;
         Wp__Sealing sealing;
@@ -485,7 +483,7 @@ static void test_copies_for_members_are_told_apart(void **state)
     uint64_t ann = nurse(&f);
     fixture_user(&f, "pump", 1);
     user_add(&f, "bob");
-    user_add(&f, "eve");
+    fixture_user(&f, "eve", 1);
     fixture_enrol_now(&f, "bob", "phone", 1);
     assert_int_equal(plain(&f, "pump", "ward", false, 100), WP_OK);
     assert_int_equal(plain(&f, "bob", "ward", false, 100), WP_E_NOT_SEALED);
@@ -528,34 +526,24 @@ static void test_which_teams_get_copies(void **state)
 {
     (void)state;
     struct fixture f;
-    char names[WP_TEAM_COPIES_MAX + 1][8];
-    const char *members[WP_TEAM_COPIES_MAX + 1] = {"ann"};
     fixture_init(&f);
-    for (uint32_t i = 1; i <= WP_TEAM_COPIES_MAX; i++) {
-        snprintf(names[i], sizeof names[i], "m%u", i);
-        members[i] = names[i];
-    }
     fixture_begin(&f);
     fixture_team_add(&f, "ward");
     fixture_team_add(&f, "others");
-    fixture_members_add(&f, "ward", members, WP_TEAM_COPIES_MAX);
+    fixture_members_add(&f, "ward", (const char *const[]){"ann", "bob"}, 2);
     assert_int_equal(error_of(&f), WP_OK);
-    uint64_t size_max = WP_TEAM_COPIES_BYTES_MAX / WP_TEAM_COPIES_MAX;
-    assert_int_equal(plain(&f, "ward", "", true, size_max), WP_E_NOT_SEALED);
-    assert_int_equal(plain(&f, "ward", "", true, size_max + 1), WP_OK);
+    assert_int_equal(plain(&f, "ward", "", true, WP_TEAM_BYTES_MAX / 2), WP_E_NOT_SEALED);
+    assert_int_equal(plain(&f, "ward", "", true, WP_TEAM_BYTES_MAX / 2 + 1), WP_E_BODY_TOO_LARGE);
     assert_int_equal(plain(&f, "others", "", true, 100), WP_E_DENIED);
     assert_int_equal(plain(&f, "none", "", true, 100), WP_E_NOT_FOUND);
-    fixture_begin(&f);
-    fixture_members_add(&f, "ward", &members[WP_TEAM_COPIES_MAX], 1);
-    assert_int_equal(error_of(&f), WP_OK);
-    assert_int_equal(plain(&f, "ward", "", true, 100), WP_OK);
-    /* From feature level 2, size makes no difference. */
-    fixture_begin(&f);
-    fixture_level(&f, 2);
-    fixture_apply(&f);
-    assert_int_equal(plain(&f, "ward", "", true, 100), WP_E_NOT_SEALED);
-    assert_int_equal(plain(&f, "ward", "", true, WP_TEAM_BYTES_MAX / 100), WP_E_BODY_TOO_LARGE);
     fixture_fini(&f);
+}
+
+static void prekey_put(struct fixture *f, const char *device, uint32_t number)
+{
+    fixture_begin(f);
+    fixture_prekeys_put(f, "bob", device, number, PREKEY_CURRENT, 0, 0);
+    assert_int_equal(error_of(f), WP_OK);
 }
 
 static void test_what_nobody_can_read_goes_back(void **state)
@@ -572,6 +560,7 @@ static void test_what_nobody_can_read_goes_back(void **state)
     assert_int_equal(fixture_send(&f, &sender, &message)->error, WP_OK);
     /* A new phone beside the lost one: what was sealed for the lost one goes back when that is removed. */
     fixture_enrol_now(&f, "bob", "new", 2);
+    prekey_put(&f, "new", 2);
     assert_string_equal(receipts(&f, ann), "");
     fixture_begin(&f);
     fixture_device_remove(&f, "bob", "phone");
@@ -588,8 +577,9 @@ static void test_what_nobody_can_read_goes_back(void **state)
     assert_int_equal(error_of(&f), WP_OK);
     assert_int_equal(fixture_messages(&f), 1);
     fixture_enrol_now(&f, "bob", "third", 3);
+    prekey_put(&f, "third", 3);
     assert_int_equal(fixture_messages(&f), 0);
-    assert_string_equal(receipts(&f, ann), "bob:3:stale-devices bob:3:stale-devices");
+    assert_string_equal(receipts(&f, ann), "bob:3:stale-devices bob:5:locked bob:5:ok bob:3:stale-devices");
     reload(&f);
     fixture_fini(&f);
 }

@@ -27,9 +27,6 @@ static int setup(void **state)
 {
     (void)state;
     fixture_init(&f);
-    DO(level, 2);
-    assert_int_equal(SYNC(LINK, "ann", ANN), WP_E_FEATURE_LEVEL);
-    DO(level, 3);
     assert_int_equal(SYNC(LINK, "ann", ANN), WP_OK);
     assert_int_equal(fixture_enrol_now(&f, "ann", "phone", 1)->error, WP_OK);
     return 0;
@@ -152,13 +149,11 @@ static const char *name_found(const char *text)
     return result.teams.count ? result.teams.best[0]->name : "(none)";
 }
 
-TEST(test_a_teams_name_needs_level_4_and_leaves_its_number)
+TEST(test_a_teams_name_leaves_its_number)
 {
     DO(team_add, "w4");
     DO(team_open, "w4", true);
     DO(team_phone, "w4", "4711");
-    assert_int_equal(TRY(team_name, "w4", "Stroke unit"), WP_E_INVALID);
-    DO(level, 4);
     uint64_t before = fixture_hash(&f);
     DO(team_name, "w4", "Stroke unit");
     assert_int_not_equal(fixture_hash(&f), before);

@@ -189,6 +189,9 @@ static void test_parts_of_a_team_message(void **state)
     }
     users[PART_PEOPLE] = "ann";
     team(&f, "all", users, PART_PEOPLE + 1);
+    for (uint32_t shard = 1; shard <= SHARDS; shard++) {
+        last[shard] = fixture_outbox_last(&f, shard); /* The team has asked who its members are. */
+    }
 
     message.lane = WP__LANE__STAT;
     message.until = names[2];
@@ -488,13 +491,8 @@ static void test_team_message_is_refused_where_it_would_be_too_much(void **state
         assert_true(totals.outbox_bytes < 100000);
     }
     assert_int_equal(f.applied.results[0].error, WP_E_FULL);
-    /* From level 3 each lane finds room where the one below it has none. */
+    /* Each lane finds room where the one below it has none. */
     struct message higher = {.recipient = "all", .to_team = true, .lane = WP__LANE__STAT, .ttl_ms = HOUR_MS};
-    assert_int_equal(fixture_send(&f, &ann, &higher)->error, WP_E_FULL);
-    fixture_begin(&f);
-    fixture_level(&f, 3);
-    fixture_apply(&f);
-    assert_int_equal(send_team(&f, "all", 1)->error, WP_E_FULL);
     for (higher.lane = WP__LANE__URGENT; higher.lane <= WP__LANE__STAT; higher.lane++) {
         uint32_t by_window;
         uint32_t by_outbox;
@@ -532,7 +530,7 @@ static void test_an_entry_of_many_copies_is_bounded(void **state)
     for (uint32_t i = 0; i < MEMBERS; i++) {
         snprintf(names[i], sizeof names[i], "u%u", i);
         users[i] = names[i];
-        fixture_user(&f, names[i], 0);
+        fixture_user(&f, names[i], 1);
     }
     users[0] = "ann";
     team(&f, "all", users, MEMBERS);
@@ -684,7 +682,6 @@ static void test_a_failure_outlasts_newer_deliveries(void **state)
     uint64_t sender = subscriber(&f, "ann");
     uint64_t bob = fixture_user(&f, "bob", 1);
     fixture_begin(&f);
-    fixture_level(&f, 3);
     fixture_submit(&f, &ann, &(struct message){.recipient = "bob", .ttl_ms = MINUTE_MS});
     fixture_apply(&f);
     f.time_ms += MINUTE_MS;
@@ -720,7 +717,9 @@ static void test_a_copy_that_comes_too_late_is_counted(void **state)
     team(&f, "icu", users, 2);
     assert_int_equal(send_team(&f, "icu", 100)->error, WP_OK);
     uint32_t receipts;
-    struct wp_slice item = wp_machine_outbox_item(f.machine, fixture_shard_of(&f, far), 1, &receipts);
+    uint32_t shard = fixture_shard_of(&f, far);
+    struct wp_slice item =
+        wp_machine_outbox_item(f.machine, shard, fixture_outbox_last(&f, shard), &receipts);
     fixture_init(&other);
     fixture_ring(&other, SHARDS);
     uint64_t mailbox = fixture_user(&other, far, 1);

@@ -133,7 +133,7 @@ static int set_up(void **state)
 {
     (void)state;
     fixture_init(&f);
-    paging_start(3);
+    paging_start();
     for (size_t i = 0; i < sizeof people / sizeof people[0]; i++) {
         person_enrol(people[i], i + 1);
     }

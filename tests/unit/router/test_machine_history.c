@@ -34,6 +34,7 @@ static void mailbox_limit_set(uint32_t messages, uint32_t bytes)
     policy_set(f.limits.history_hours, f.limits.shift_hours);
 }
 
+/* Each STAT that is taken has a status, which shows here as a notice. */
 TEST(a_new_phone_gets_messages_receipts_and_notices_again)
 {
     struct sender bob = attached("bob", "phone");
@@ -43,20 +44,20 @@ TEST(a_new_phone_gets_messages_receipts_and_notices_again)
     const struct letter own = SEND("own", .from = &bob, .to = "cem", .lane = STAT);
     taken_by("cem", "phone");
     assert_int_equal(page_answer(WP_COMMAND_ACKNOWLEDGE, "cem", "bob", own.id, true), WP_OK);
-    assert_string_equal(taken("phone"), "chat result stat DELIVERED ACKNOWLEDGED");
+    assert_string_equal(taken("phone"), "chat notice result stat DELIVERED ACKNOWLEDGED");
     assert_int_equal(page_answer(WP_COMMAND_ACKNOWLEDGE, "bob", "ann", stat.id, true), WP_OK);
-    assert_string_equal(taken("phone"), "ACKNOWLEDGED");
+    assert_string_equal(taken("phone"), "notice ACKNOWLEDGED");
     assert_string_equal(ann_hears(), "DELIVERED DELIVERED ACKNOWLEDGED");
 
     wait_for(HISTORY_MS - MINUTE_MS);
     phone_replace();
     assert_true(is_replaying("phone"));
-    assert_string_equal(taken("phone"), "chat result stat DELIVERED ACKNOWLEDGED ACKNOWLEDGED");
+    assert_string_equal(taken("phone"), "chat notice notice result stat DELIVERED ACKNOWLEDGED ACKNOWLEDGED");
     assert_false(is_replaying("phone"));
     assert_string_equal(ann_hears(), "");
 
-    wait_for(MINUTE_MS);
-    assert_int_equal(fixture_messages(&f), 0);
+    wait_for(UINT64_C(10) * MINUTE_MS); /* Until the next trim. */
+    assert_int_equal(mailbox("bob")->bytes, 0);
     assert_int_equal(queued("bob", RECEIPTS), 0);
     assert_int_equal(history_dropped(), 0);
 }
@@ -127,7 +128,7 @@ TEST(the_secrets_are_offered_until_the_device_has_a_prekey)
     restart();
     assert_true(has_secrets("tablet"));
     assert_false(has_secrets("phone"));
-    phone_start("bob");
+    phone_ready("bob");
     restart();
     assert_false(has_secrets("tablet"));
     assert_string_equal(taken("phone"), "notice");
@@ -146,7 +147,7 @@ TEST(a_link_that_was_overtaken_brings_its_key_but_no_history)
     assert_int_equal(link_use(&second, "second"), WP_OK);
     assert_int_not_equal(current_key(), first_key);
     assert_false(has_secrets("second"));
-    phone_start("bob");
+    phone_ready("bob");
     assert_string_equal(taken("second"), "notice notice");
 }
 
@@ -196,7 +197,8 @@ TEST(an_open_stat_that_is_only_a_placeholder_is_sent_again_or_rings_by_a_notice)
     assert_string_equal(ann_hears(), "DELIVERED RESEND");
     assert_string_equal(taken("phone"), "stat unreadable");
     wait_for(MINUTE_MS);
-    assert_string_equal(taken("phone"), "notice WANTED");
+    assert_string_equal(taken("phone"), "notice WANTED WANTED"); /* For Bob, and for his cover. */
+    assert_string_equal(taken_by("cem", "phone"), "notice");
 }
 
 TEST(mail_waits_for_a_person_without_a_device)
@@ -374,7 +376,7 @@ TEST(history_survives_a_correction_of_the_time)
         assert_string_equal(taken("phone"), "chat");
         phone_replace();
     }
-    wait_for(HISTORY_MS + DAY_MS);
+    wait_for(wp_history_period_max_ms(f.machine));
     assert_int_equal(fixture_messages(&f), 0);
 }
 
@@ -462,11 +464,4 @@ TEST(a_message_whose_key_was_displaced_is_sent_again)
     phone_replace();
     assert_int_equal(mailbox("bob")->history->n_keys, WP_MAILBOX_KEYS_MAX);
     assert_string_equal(ann_hears(), "REFUSED:stale-devices RESEND");
-}
-
-TEST(below_level_5_a_mailbox_part_is_malformed)
-{
-    machine_tear_down(NULL);
-    people_start(4);
-    assert_int_equal(REFUSAL("chat", .key_id = 1), WP_E_MALFORMED);
 }

@@ -20,9 +20,6 @@ static int setup(void **state)
     (void)state;
     fixture_init(&f);
     wp_arena_init(&arena, 64U << 20);
-    fixture_begin(&f);
-    fixture_level(&f, 3);
-    fixture_apply(&f);
     bob = fixture_user(&f, "bob", 1);
     fixture_user(&f, "lab", 2);
     fixture_user(&f, "xray", 1);
@@ -351,13 +348,6 @@ TEST(test_acknowledging_the_text_after_its_notice_is_a_second_event)
     }
 }
 
-static void level_raise(void)
-{
-    fixture_begin(&f);
-    fixture_level(&f, 4);
-    fixture_apply(&f);
-}
-
 /* A page to Bob that lives for a minute. */
 static const struct wp_result *attempt_send(Wp__Lane lane, uint64_t lost_ms, uint8_t ret_id[WP_UUID_SIZE])
 {
@@ -391,8 +381,6 @@ TEST(test_the_repeat_of_a_lost_page_is_delivered_once)
     uint8_t id[WP_UUID_SIZE];
     attempt_send(WP__LANE__ROUTINE, 0, first);
     expire();
-    assert_false(earlier_of("lab", 7)->lost);
-    level_raise();
     assert_true(earlier_of("lab", 7)->lost);
 
     assert_false(attempt_send(WP__LANE__ROUTINE, wp_uuid7_time_ms(first), second)->submit.duplicate);
@@ -410,7 +398,6 @@ TEST(test_a_claim_wins_over_the_attempt_that_it_names_as_lost)
 {
     uint8_t first[WP_UUID_SIZE];
     uint8_t ids[2][WP_UUID_SIZE];
-    level_raise();
     assert_int_equal(claim("lab", id_of(7, first), "#icu"), WP_OK);
     for (int i = 0; i < 2; i++) {
         Wp__LedgerEntry entry = WP__LEDGER_ENTRY__INIT;
@@ -430,7 +417,6 @@ TEST(test_a_claim_wins_over_the_attempt_that_it_names_as_lost)
 TEST(test_a_lost_stat_that_was_answered_is_not_delivered_again)
 {
     uint8_t first[WP_UUID_SIZE];
-    level_raise();
     attempt_send(WP__LANE__STAT, 0, first);
     expire();
     assert_true(earlier_of("lab", 7)->lost);
@@ -445,7 +431,6 @@ TEST(test_a_lost_stat_that_was_answered_is_not_delivered_again)
 TEST(test_a_page_is_not_read_because_its_fallback_has_read_it)
 {
     static const char *const addresses[] = {"xray", "#icu", "bob"};
-    level_raise();
     for (uint32_t i = 0; i < 3; i++) {
         uint8_t id[WP_UUID_SIZE];
         Wp__LedgerEntry page = WP__LEDGER_ENTRY__INIT, *entry;
@@ -609,22 +594,4 @@ TEST(test_silence_is_measured_across_restarts)
     fixture_apply(&f);
     assert_string_equal(silent_after(DAY_MS), "");
     assert_int_equal(watch("lab", 160, false), WP_E_NOT_FOUND);
-}
-
-TEST(test_below_level_3_nothing_is_kept)
-{
-    uint8_t id[WP_UUID_SIZE];
-    fixture_fini(&f);
-    fixture_init(&f);
-    fixture_begin(&f);
-    fixture_level(&f, 2);
-    fixture_apply(&f);
-    fixture_user(&f, "bob", 1);
-    fixture_user(&f, "lab", 2);
-    assert_int_equal(alias_set("4711", "bob"), WP_E_FEATURE_LEVEL);
-    assert_int_equal(watch("lab", 60, false), WP_E_FEATURE_LEVEL);
-    /* A replica of an earlier release would take both, so this one does too. */
-    assert_false(page_send(&bridges[0], 7, id)->submit.duplicate);
-    assert_false(page_send(&bridges[1], 7, id)->submit.duplicate);
-    assert_int_equal(fixture_rows(&f, WP_KEY_LEDGER), 0);
 }

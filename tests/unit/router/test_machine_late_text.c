@@ -32,14 +32,13 @@ static bool are_placed(void)
 }
 
 /* The people and #icu are on this shard, and #far is on another. */
-static void ward_start(uint32_t level)
+static void ward_start(void)
 {
-    fixture_init(&f);
     f.limits.shard_count = SHARDS;
     for (uint32_t key = 0; !are_placed(); key++) {
         wp_put_u32le(f.limits.hash_key, key);
     }
-    paging_start(level);
+    paging_start();
     for (size_t i = 0; i < PEOPLE; i++) {
         person_enrol(people[i], (uint8_t)(i + 1));
     }
@@ -51,14 +50,8 @@ static void ward_start(uint32_t level)
 static int set_up(void **state)
 {
     (void)state;
-    ward_start(6);
-    return 0;
-}
-
-static int set_up_at_level_5(void **state)
-{
-    (void)state;
-    ward_start(5);
+    fixture_init(&f);
+    ward_start();
     return 0;
 }
 
@@ -98,7 +91,7 @@ static struct wp_slice text_pack(void)
     return wp_slice(packed, wp__envelope__pack(&envelope, packed));
 }
 
-/* Passes a signal of the far shard to this one, as a shard of the page's feature level would. */
+/* Passes a signal of the far shard to this one. */
 static void receive(struct wp_page_event event, bool with_text)
 {
     uint8_t packed_signal[1024], packed_item[1024];
@@ -113,11 +106,7 @@ static void receive(struct wp_page_event event, bool with_text)
     }
     const ProtobufCBinaryData bytes = {wp__trace_signal__pack(&signal.message, packed_signal), packed_signal};
     Wp__OutboxItem item = WP__OUTBOX_ITEM__INIT;
-    if (head.rules == &wp_page_rules_level_6) {
-        item.signal_6 = bytes;
-    } else {
-        item.signal_5 = bytes;
-    }
+    item.signal_6 = bytes;
     const struct wp_slice slice = wp_slice(packed_item, wp__outbox_item__pack(&item, packed_item));
     APPLY(transfer, far_shard, wp_machine_taken(f.machine, far_shard) + 1, &slice, 1);
     restart();
@@ -147,7 +136,7 @@ static void member_join(void)
     step_receive((struct wp_step){WP_STEP_JOINED, .time_ms = f.time_ms, .join.shard = far_shard});
 }
 
-/* Counts the level-6 signals of this kind to the far shard since the last call. */
+/* Counts the signals of this kind to the far shard since the last call. */
 static uint32_t sent_count(Wp__Step__Kind kind)
 {
     struct wp_outbox_view outbox;
@@ -191,18 +180,13 @@ static const char *got(const char *user)
     return text;
 }
 
-static void overdue_stat_get_text(void)
+TEST(the_last_resort_gets_a_text_that_reaches_the_home_after_its_notice)
 {
     page_begin("#icu", STAT);
     member_join();
     pass(DEADLINE_MS);
     assert_string_equal(got("desk"), "overdue");
     text_receive();
-}
-
-TEST(the_last_resort_gets_a_text_that_reaches_the_home_after_its_notice)
-{
-    overdue_stat_get_text();
     assert_string_equal(got("desk"), "overdue overdue+text");
     assert_string_equal(got("bob"), "");
 
@@ -210,12 +194,6 @@ TEST(the_last_resort_gets_a_text_that_reaches_the_home_after_its_notice)
     assert_string_equal(got("desk"), "overdue overdue+text");
     assert_int_equal(page_answer(WP_COMMAND_ACKNOWLEDGE, "desk", "lab", head.id, true), WP_OK);
     assert_int_equal(overdue_count(), 0);
-}
-
-TEST_WITH(below_level_6_the_last_resort_keeps_its_notice, set_up_at_level_5, paging_tear_down)
-{
-    overdue_stat_get_text();
-    assert_string_equal(got("desk"), "overdue");
 }
 
 TEST(the_home_sends_the_text_to_a_shard_that_lacks_it_as_soon_as_it_can)
@@ -304,13 +282,16 @@ TEST(a_page_below_stat_that_a_mere_notice_has_ended_still_gets_its_text)
     assert_string_equal(got("desk"), "overdue overdue+text");
 }
 
-TEST_WITH(a_signal_of_level_6_waits_for_this_shard_to_reach_that_level, set_up_at_level_5, paging_tear_down)
+/* An old log can hold the signal before this shard's LEVEL. */
+TEST_WITH(a_signal_of_level_6_waits_for_this_shard_to_reach_that_level, NULL, paging_tear_down)
 {
+    fixture_init_old_level(&f, 5);
+    ward_start();
     page_begin("#far", STAT);
     head.rules = &wp_page_rules_level_6;
     people_receive(WP_ON_CALL_PEOPLE, "cem", 1, WP_CALL_TURN);
     assert_string_equal(got("cem"), "");
-    assert_int_equal(APPLY(level, 6), WP_OK);
+    fixture_upgrade(&f);
     people_receive(WP_ON_CALL_PEOPLE, "cem", 1, WP_CALL_TURN);
     assert_string_equal(got("cem"), "overdue");
 }

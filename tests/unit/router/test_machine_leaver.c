@@ -6,14 +6,6 @@
 #include "base/error.h"
 #include "tests/support/test.h"
 
-static void level_two(struct fixture *f)
-{
-    fixture_init(f);
-    fixture_begin(f);
-    fixture_level(f, 2);
-    fixture_apply(f);
-}
-
 /* Applies the entry, and checks that a restart finds the same state. */
 static void apply_kept(struct fixture *f)
 {
@@ -45,7 +37,7 @@ TEST(test_deactivation_ends_waiting_messages_with_a_receipt)
     struct fixture f;
     struct sender lab = {"lab", "d1", 1, 0};
     struct wp_receipt_view receipt;
-    level_two(&f);
+    fixture_init(&f);
     uint64_t mailbox = fixture_user(&f, "lab", 1);
     fixture_user(&f, "bob", 2);
     receipts_subscribe(&f, "lab");
@@ -68,7 +60,7 @@ TEST(test_a_new_holder_gets_no_earlier_message_or_receipt)
     struct fixture f;
     struct sender lab = {"lab", "d1", 1, 0}, bob = {"bob", "d1", 1, 0};
     struct message old = {.recipient = "bob"};
-    level_two(&f);
+    fixture_init(&f);
     uint64_t theirs = fixture_user(&f, "lab", 1), mailbox = fixture_user(&f, "bob", 1);
     fixture_fill(&f, &bob, "lab", WP__LANE__URGENT, 1);
     fixture_id(&f, f.time_ms, old.id);
@@ -92,8 +84,8 @@ TEST(test_a_new_holder_gets_no_team_message_that_was_on_its_way)
     struct fixture f;
     struct sender lab = {"lab", "d1", 1, 0};
     char member[16] = "";
-    level_two(&home);
-    level_two(&f);
+    fixture_init(&home);
+    fixture_init(&f);
     fixture_ring(&home, 4);
     fixture_ring(&f, 4);
     for (unsigned i = 0; !member[0] || fixture_shard_of(&home, member) == FIXTURE_SHARD; i++) {
@@ -110,10 +102,10 @@ TEST(test_a_new_holder_gets_no_team_message_that_was_on_its_way)
     assert_int_equal(fixture_apply(&f)->error, WP_OK);
     for (uint64_t sequence = 1; sequence <= 2; sequence++) {
         struct message message = {.recipient = "icu", .to_team = true, .ttl_ms = HOUR_MS};
-        uint32_t receipts;
+        uint32_t receipts, shard = fixture_shard_of(&home, member);
         assert_int_equal(fixture_send(&home, &lab, &message)->error, WP_OK);
         struct wp_slice item =
-            wp_machine_outbox_item(home.machine, fixture_shard_of(&home, member), sequence, &receipts);
+            wp_machine_outbox_item(home.machine, shard, fixture_outbox_last(&home, shard), &receipts);
         fixture_begin(&f);
         fixture_transfer(&f, 1, sequence, &item, 1);
         assert_int_equal(fixture_apply(&f)->transfer.taken, 1);
@@ -129,7 +121,7 @@ TEST(test_a_sender_is_not_asked_to_encrypt_again_for_a_new_holder)
     struct fixture f;
     struct sender ann = {"ann", "d1", 1, 0};
     struct message old = {.recipient = "bob", .sealing = WP__SEALING__DEVICE, .parts = {{"bob/phone", 1}}};
-    level_two(&f);
+    fixture_init(&f);
     fixture_user(&f, "bob", 0);
     assert_int_equal(fixture_enrol_now(&f, "bob", "phone", 1)->error, WP_OK);
     hand_over(&f, "bob");
@@ -142,7 +134,7 @@ TEST(test_a_non_member_sends_only_to_an_open_team)
 {
     struct fixture f;
     struct sender lab = {"lab", "d1", 1, 0};
-    level_two(&f);
+    fixture_init(&f);
     fixture_user(&f, "bob", 1);
     fixture_begin(&f);
     fixture_team_add(&f, "code");
@@ -159,30 +151,18 @@ TEST(test_a_non_member_sends_only_to_an_open_team)
     fixture_fini(&f);
 }
 
-TEST(test_level_1_refuses_the_commands_and_keeps_its_messages)
+/* Stored data: a message of level 1 has no trace. */
+TEST(test_deactivation_ends_a_message_from_level_1)
 {
     struct fixture f;
     struct sender lab = {"lab", "d1", 1, 0};
-    fixture_init(&f);
+    fixture_init_old_level(&f, 1);
     uint64_t mailbox = fixture_user(&f, "lab", 1);
     fixture_user(&f, "bob", 1);
     receipts_subscribe(&f, "lab");
     fixture_fill(&f, &lab, "bob", WP__LANE__URGENT, 1);
+    fixture_upgrade(&f);
     fixture_begin(&f);
-    fixture_team_add(&f, "code");
-    fixture_deactivate(&f, "bob");
-    assert_int_equal(fixture_apply(&f)->error, WP_E_FEATURE_LEVEL);
-    fixture_begin(&f);
-    fixture_reuse(&f, "bob");
-    assert_int_equal(fixture_apply(&f)->error, WP_E_FEATURE_LEVEL);
-    fixture_begin(&f);
-    fixture_team_open(&f, "code", true);
-    assert_int_equal(fixture_apply(&f)->error, WP_E_FEATURE_LEVEL);
-    struct message page = {.recipient = "code", .to_team = true};
-    assert_int_equal(fixture_send(&f, &lab, &page)->error, WP_E_DENIED);
-    assert_int_equal(fixture_messages(&f), 1);
-    fixture_begin(&f);
-    fixture_level(&f, 2);
     fixture_deactivate(&f, "bob");
     apply_kept(&f);
     assert_int_equal(fixture_messages(&f), 0);

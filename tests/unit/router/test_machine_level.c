@@ -11,7 +11,7 @@ TEST_GROUP_FIXTURE(newer_command_set_up, NULL);
 TEST(test_the_level_applies_from_its_place_in_the_log)
 {
     struct fixture f;
-    fixture_init(&f);
+    fixture_init_old_level(&f, 1);
     assert_int_equal(wp_machine_level(f.machine), 1);
     fixture_begin(&f);
     fixture_team_add(&f, "icu");
@@ -26,7 +26,7 @@ TEST(test_the_level_applies_from_its_place_in_the_log)
 TEST(test_the_level_is_kept_and_never_falls)
 {
     struct fixture f;
-    fixture_init(&f);
+    fixture_init_old_level(&f, 1);
     fixture_begin(&f);
     fixture_level(&f, 1);
     fixture_apply(&f);

@@ -256,7 +256,6 @@ static void fill(struct fixture *f)
     fixture_ring(f, 4);
     fixture_begin(f);
     fixture_limits(f, 1, &f->limits);
-    fixture_level(f, WP_FEATURE_LEVEL_MAX);
     fixture_apply(f);
     assert_int_equal(
         wp_machine_edit(f->machine, 0, epoch_begin, &(struct wp_machine_epoch){.number = 1}), WP_OK);
@@ -546,6 +545,8 @@ static void test_same_machine_on_rocksdb(void **state)
     wp_store_close(&rocks.store);
     rocks.store = rocks_open(path);
     assert_int_equal(wp_machine_create(rocks.store, FIXTURE_SHARD, &rocks.limits, &rocks.machine), WP_OK);
+    rocks.index = 0;
+    fixture_upgrade(&rocks);
 
     fill(&sim);
     fill(&rocks);

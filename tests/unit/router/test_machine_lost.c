@@ -44,7 +44,7 @@ static int enrol(const char *device, uint8_t number, const char *replaces)
 
 static void prekey(const char *device, uint32_t number)
 {
-    fixture_prekeys_put(&f, "bob", device, number, "\n\001p", 1, 1);
+    fixture_prekeys_put(&f, "bob", device, number, PREKEY_CURRENT, 1, 1);
     done();
 }
 
@@ -101,11 +101,9 @@ static void acknowledge(uint32_t device, uint64_t position)
     done();
 }
 
-static int begin_at_level_1(void **state)
+static void people_add(void)
 {
-    (void)state;
     static const char *const members[] = {"ann", "bob"};
-    fixture_init(&f);
     fixture_user(&f, "ann", 1);
     ann = (struct sender){.user = "ann", .device = "d1", .epoch = 1};
     receipts_seen = 0;
@@ -118,14 +116,13 @@ static int begin_at_level_1(void **state)
     done();
     assert_int_equal(enrol("phone", 1, NULL), WP_OK);
     prekey("phone", 1);
-    return 0;
 }
 
 static int begin(void **state)
 {
-    begin_at_level_1(state);
-    fixture_level(&f, 2);
-    done();
+    (void)state;
+    fixture_init(&f);
+    people_add();
     return 0;
 }
 
@@ -163,13 +160,12 @@ TEST(test_a_new_phone_beside_a_locked_one)
     send_to("bob", WP__SEALING__GATEWAY);
     assert_int_equal(enrol("new", 2, NULL), WP_OK);
     lock("phone", true);
-    assert_string_equal(receipts(), ""); /* Without a prekey, a resend would be unauthenticated. */
+    assert_string_equal(receipts(), "refused:stale-devices"); /* The integration's becomes a notice. */
+    assert_string_equal(pending_of(1), "1,2"); /* Without a prekey, a resend would be unauthenticated. */
     prekey("new", 2);
     assert_string_equal(receipts(), "refused:stale-devices");
     assert_string_equal(pending_of(1), "2");
-    assert_string_equal(pending_of(2), "");
     revoke_device("phone");
-    assert_string_equal(receipts(), "refused:stale-devices");
     assert_string_equal(pending_of(2), "2");
     acknowledge(2, 2);
     assert_string_equal(receipts(), "");
@@ -220,17 +216,19 @@ TEST(test_a_grant_replaces_only_its_device)
     assert_int_equal(entry_apply().error, WP_E_EXISTS);
 }
 
-TEST_WITH(test_level_1_keeps_its_rules_and_its_messages_carry_over, begin_at_level_1, machine_tear_down)
+/* Stored data: a row of level 1 does not say who has encrypted it. */
+TEST_WITH(test_a_message_from_level_1_leaves_a_lost_phone, NULL, machine_tear_down)
 {
-    fixture_grant_replace(&f, "bob", 9, "phone");
-    assert_int_equal(entry_apply().error, WP_E_FEATURE_LEVEL);
+    fixture_init_old_level(&f, 1);
+    people_add();
     fixture_wipe(&f, "bob", "phone", "root", true);
     done();
     assert_int_equal(send_to("bob", WP__SEALING__DEVICE).error, WP_OK);
     assert_int_equal(enrol("new", 2, NULL), WP_OK);
     prekey("new", 2);
     assert_string_equal(receipts(), "");
-    fixture_level(&f, 2);
+    fixture_upgrade(&f);
+    fixture_begin(&f);
     revoke_device("phone");
     assert_string_equal(pending_of(2), "1");
     acknowledge(2, 1);
@@ -240,8 +238,7 @@ TEST_WITH(test_level_1_keeps_its_rules_and_its_messages_carry_over, begin_at_lev
 /* Bob's phone has the share 3, and the proof 7. */
 static int begin_with_a_share(void **state)
 {
-    begin_at_level_1(state);
-    fixture_level(&f, 3);
+    begin(state);
     fixture_share_ask(&f, "bob", "phone", 1, 7, 0, 3);
     done();
     return 0;
@@ -384,20 +381,9 @@ TEST_WITH(test_a_vault_that_turns_up_brings_back_a_share_but_no_proof, begin_wit
     assert_int_equal(shares_lost(), 0);
 }
 
-TEST(test_below_level_3_a_deposit_is_an_ordinary_proof)
-{
-    fixture_share_ask(&f, "bob", "phone", 1, 7, 0, 3);
-    done();
-    assert_int_equal(deposit(3, 9), WP_E_PIN);
-}
-
 static int begin_with_a_delivered_urgent_message(void **state)
 {
     begin(state);
-    for (uint32_t level = 3; level <= 4; level++) {
-        fixture_level(&f, level);
-        done();
-    }
     struct message message = {.recipient = "bob",
         .lane = WP__LANE__URGENT,
         .sealing = WP__SEALING__GATEWAY,

@@ -4,18 +4,20 @@
 
 static struct sender ann;
 
-static void start(uint32_t level)
+static int set_up(void **state)
 {
+    (void)state;
     fixture_init(&f);
-    paging_start(level);
+    paging_start();
     person_enrol("pat", 1);
     person_enrol("ann", 2);
     assert_int_equal(APPLY(team_add, "ward"), WP_OK);
     assert_int_equal(APPLY(members_add, "ward", NAMES("ann", "pat"), 2), WP_OK);
     ann = (struct sender){.user = "ann", .device = "phone", .epoch = 1};
+    return 0;
 }
 
-TEST_FIXTURE(NULL, restart_and_tear_down);
+TEST_FIXTURE(set_up, restart_and_tear_down);
 
 /* For an hour, in place of any earlier mute. */
 static void mute(const char *address)
@@ -62,7 +64,6 @@ static uint64_t wakes(struct message message)
 
 TEST(a_muted_team_is_silent_but_its_members_are_not)
 {
-    start(5);
     mute("#ward");
     assert_int_equal(wakes(CHAT(.to_team = true)), 0);
     assert_int_equal(wakes(CHAT(.to_team = true)), 0);
@@ -72,7 +73,6 @@ TEST(a_muted_team_is_silent_but_its_members_are_not)
 
 TEST(pages_and_what_may_be_a_reply_to_one_still_wake)
 {
-    start(5);
     mute("ann");
     assert_int_equal(wakes(CHAT()), 0);
     assert_int_equal(wakes(CHAT(.lane = WP__LANE__URGENT)), 1);
@@ -87,7 +87,6 @@ static bool awaits(Wp__Lane lane)
 
 TEST(an_unfetched_page_outranks_chat_but_an_answered_stat_does_not)
 {
-    start(5);
     mute("#ward");
     wakes(CHAT());
     assert_false(awaits(WP__LANE__URGENT) || awaits(WP__LANE__STAT));
@@ -102,7 +101,6 @@ TEST(an_unfetched_page_outranks_chat_but_an_answered_stat_does_not)
 
 TEST(a_mute_ends_by_itself)
 {
-    start(5);
     mute("ann");
     assert_int_equal(wakes(CHAT()), 0);
     pass(HOUR_MS);
@@ -111,7 +109,6 @@ TEST(a_mute_ends_by_itself)
 
 TEST(a_new_list_replaces_the_old)
 {
-    start(5);
     mute("ann");
     mute("#ward");
     assert_int_equal(wakes(CHAT()), 1);
@@ -119,7 +116,6 @@ TEST(a_new_list_replaces_the_old)
 
 TEST(a_message_that_waits_for_the_return_to_duty_is_not_skipped)
 {
-    start(5);
     mute("#ward");
     assert_int_equal(duty_off_until("pat", "", f.time_ms + HOUR_MS), WP_OK);
     assert_int_equal(wakes(CHAT()), 0);
@@ -129,15 +125,7 @@ TEST(a_message_that_waits_for_the_return_to_duty_is_not_skipped)
 
 TEST(a_reaction_wakes_no_member_of_a_team)
 {
-    start(5);
     mute("nobody");
     assert_int_equal(wakes((struct message){.to_team = true, .quiet = true}), 0);
     assert_int_equal(queued("pat", WP__LANE__ROUTINE), 1);
-}
-
-TEST(level_4_knows_neither_rule)
-{
-    start(4);
-    mute("#ward");
-    assert_int_equal(wakes(CHAT(.to_team = true, .quiet = true)), 1);
 }

@@ -17,26 +17,26 @@ static struct sent {
 } sent[SENT_MAX];
 static uint32_t sent_count;
 
-static int set_up_at(uint32_t level)
+static void users_add(void)
 {
-    fixture_init(&f);
     f.limits.mailbox_messages_max = SENT_MAX;
     f.limits.mailbox_bytes_max = 1U << 30;
     f.limits.body_bytes_max = 1U << 20;
     f.limits.seen_ids_max = 100000;
-    paging_start(level);
+    paging_start();
     for (uint32_t i = 0; i < USERS; i++) {
         fixture_user(&f, users[i], 2);
     }
     lab = (struct sender){"lab", "d1", 1, 0};
     sent_count = 0;
-    return 0;
 }
 
 static int set_up(void **state)
 {
     (void)state;
-    return set_up_at(5);
+    fixture_init(&f);
+    users_add();
+    return 0;
 }
 
 TEST_FIXTURE(set_up, restart_and_tear_down);
@@ -149,12 +149,14 @@ TEST(a_pack_has_two_to_five_small_messages_and_goes_with_the_last)
     assert_records(0, 0);
 }
 
-TEST_WITH(packs_begin_at_level_5_beside_the_earlier_records, NULL, restart_and_tear_down)
+/* Stored data: below level 5, each message has its own record. */
+TEST_WITH(packs_are_stored_beside_the_earlier_records, NULL, restart_and_tear_down)
 {
-    set_up_at(4);
+    fixture_init_old_level(&f, 4);
+    users_add();
     entry_send(30, 100);
     assert_records(0, 30);
-    assert_int_equal(APPLY(level, 5), WP_OK);
+    fixture_upgrade(&f);
     entry_send(5, 100);
     entry_send(1, 100);
     assert_records(1, 31);

@@ -1,5 +1,4 @@
-/* The life of a STAT at feature level 3, unless a test raises it, on one shard and in fake time. The
- * simulator covers several shards. */
+/* The life of a STAT on one shard and in fake time. The simulator covers several shards. */
 #include <stdio.h>
 
 #include "base/error.h"
@@ -19,24 +18,24 @@ static struct message page;
 static uint8_t keys;
 static uint64_t heard_until;
 
-static void phone_start(const char *user, bool notices)
+static void phone_start(const char *user)
 {
-    phone_ready(user, notices);
+    phone_ready(user);
     f.time_ms++;
 }
 
-static void person_add(const char *user, bool notices)
+static void person_add(const char *user)
 {
     APPLY(user_add, user);
     assert_int_equal(fixture_enrol_now(&f, user, "phone", ++keys)->error, WP_OK);
-    phone_start(user, notices);
+    phone_start(user);
 }
 
 static void phone_replace(const char *user)
 {
     APPLY(grant_replace, user, ++keys, "phone");
     assert_int_equal(APPLY(enrol, user, "phone", keys, keys, f.time_ms), WP_OK);
-    phone_start(user, true);
+    phone_start(user);
 }
 
 static int duty_off(const char *user, const char *cover)
@@ -117,7 +116,7 @@ static int answer(uint8_t type, const char *user)
     return answer_with(type, user, true);
 }
 
-/* As a device of release 0.2.0 does, or a later one that has not shown the text. */
+/* As a device does that has not shown the text. */
 static void acknowledge_unopened(const char *user)
 {
     assert_int_equal(answer_with(WP_COMMAND_ACKNOWLEDGE, user, false), WP_OK);
@@ -145,19 +144,24 @@ static const char *after(uint64_t time_ms)
 }
 
 /* Ann writes, Desk is the last resort, and Display is an integration. */
-static int set_up(void **state)
+static void ward_start(void)
 {
     static const char *const people[] = {"ann", "bob", "cem", "dev", "eva", "fay", "desk"};
-    (void)state;
     keys = 0;
     heard_until = 0;
-    fixture_init(&f);
-    paging_start(3);
+    paging_start();
     for (size_t i = 0; i < sizeof people / sizeof people[0]; i++) {
-        person_add(people[i], true);
+        person_add(people[i]);
     }
     fixture_user(&f, "display", 1);
     ann = (struct sender){.user = "ann", .device = "phone", .epoch = 1};
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    fixture_init(&f);
+    ward_start();
     return 0;
 }
 
@@ -262,7 +266,7 @@ TEST(a_refused_stat_for_a_known_user_is_escalated_once)
     assert_int_equal(offer_new("gus"), WP_E_NO_DEVICE);
     assert_string_equal(after(0), "OVERDUE gus, COVERED desk");
     fixture_enrol_now(&f, "gus", "phone", ++keys);
-    phone_start("gus", true);
+    phone_start("gus");
     send_with("gus", &page, WP__SEALING__GATEWAY);
     assert_int_equal(waiting_for("gus"), 1);
     assert_int_equal(answer(WP_COMMAND_ACKNOWLEDGE, "gus"), WP_OK);
@@ -270,19 +274,11 @@ TEST(a_refused_stat_for_a_known_user_is_escalated_once)
     assert_int_equal(overdue_count(), 0);
 }
 
-TEST(other_refusals_and_those_beyond_the_rate_are_only_traced)
+TEST(refusals_beyond_the_rate_are_only_traced)
 {
     f.limits.stat_per_minute_max = 2;
     fixture_restart(&f);
     APPLY(user_add, "gus");
-    assert_int_equal(offer_new("misspelt"), WP_E_UNKNOWN_RECIPIENT);
-    assert_non_null(wp_trace_step(wp_trace_newest(f.machine, page.id), WP_STEP_REJECTED, NULL));
-    page = (struct message){.recipient = "gus", .lane = WP__LANE__URGENT, .sealing = WP__SEALING__GATEWAY};
-    assert_int_equal(fixture_send(&f, &ann, &page)->error, WP_E_NO_DEVICE);
-    page = (struct message){.recipient = "gus", .lane = WP__LANE__STAT, .sealing = WP__SEALING__DEVICE};
-    assert_int_equal(fixture_send(&f, &ann, &page)->error, WP_E_NO_DEVICE);
-    assert_string_equal(after(DEADLINE_MS), "");
-
     for (int i = 0; i < 3; i++) {
         assert_int_equal(offer_new("gus"), WP_E_NO_DEVICE);
         assert_int_equal(offer("gus"), WP_E_NO_DEVICE); /* A repeat is not counted. */
@@ -315,7 +311,6 @@ TEST(a_decline_moves_on_when_nobody_else_can_answer)
 
 TEST(delivery_settles_only_where_no_person_could_acknowledge)
 {
-    person_add("old", false);
     join("screens", "display");
     send_to("display");
     deliver("display");
@@ -324,12 +319,11 @@ TEST(delivery_settles_only_where_no_person_could_acknowledge)
     deliver("display");
     assert_string_equal(after(DEADLINE_MS), "DELIVERED display, ACKNOWLEDGED_DELIVERY display");
     join("mixed", "display");
-    join("mixed", "old");
+    join("mixed", "bob");
     send_to("#mixed");
     deliver("display");
-    assert_string_equal(after(DEADLINE_MS - 1), "DELIVERED display");
-    deliver("old");
-    assert_string_equal(after(0), "DELIVERED old, ACKNOWLEDGED_DELIVERY old");
+    deliver("bob");
+    assert_string_equal(after(DEADLINE_MS - 1), "DELIVERED display, DELIVERED bob");
 }
 
 TEST(a_display_settles_nothing_for_people_or_with_a_cover)
@@ -376,7 +370,7 @@ TEST(a_notice_follows_to_each_replacement_phone)
         phone_replace("bob");
         assert_int_equal(waiting_for("bob"), 1);
     }
-    assert_string_equal(after(0), "DELIVERED bob");
+    assert_string_equal(after(0), "DELIVERED bob, OVERDUE bob, COVERED desk");
     assert_int_equal(answer(WP_COMMAND_ACKNOWLEDGE, "bob"), WP_OK);
     assert_string_equal(heard(), "ACKNOWLEDGED bob");
     deliver("bob");
@@ -397,9 +391,10 @@ TEST(acknowledging_a_notice_ends_a_turn_and_not_the_stat)
     acknowledge_unopened("desk");
     assert_string_equal(after(HOUR_MS), "DECLINED desk, ACKNOWLEDGED_COVER desk");
     assert_int_equal(overdue_count(), 1);
-    assert_int_equal(mailbox("bob")->lanes[WP__LANE__RECEIPT].count, 0); /* His phone goes on ringing. */
-    assert_int_equal(mailbox("cem")->lanes[WP__LANE__RECEIPT].count, 0);
-    acknowledge_unopened("bob"); /* His phone has the text. */
+    /* His phone goes on ringing, and is only asked for the text. */
+    assert_string_equal(receipts_take("bob", &(uint64_t){0}), "WANTED cem, WANTED desk");
+    assert_int_equal(queued("cem", WP__LANE__RECEIPT), 0);
+    answer(WP_COMMAND_ACKNOWLEDGE, "bob");
     assert_string_equal(heard(), "ACKNOWLEDGED bob");
     assert_int_equal(overdue_count(), 0);
 }
@@ -430,63 +425,37 @@ TEST(a_member_without_the_text_leaves_the_stat_to_the_others)
 }
 
 /* Bob's new phone gets a notice, and then stores the resent text. */
-static struct message notice_then_text(bool is_release_020)
+TEST(a_text_that_is_only_stored_does_not_count_as_seen)
 {
-    assert_int_equal(APPLY(level, 4), WP_OK);
     page = (struct message){0};
     send_with("bob", &page, WP__SEALING__DEVICE);
     phone_replace("bob");
-    /* A signed prekey, with and without `opens_held`. */
-    const char *prekey = is_release_020 ? "\n\002\010\001" : "\n\002\040\001";
-    assert_int_equal(APPLY(prekeys_put, "bob", "phone", newest_phone("bob")->number, prekey, 0, 0), WP_OK);
     pass(RESEND_WAIT_MS);
     deliver("bob");
-    struct message resend = {.resends = page.id};
-    send_with("bob", &resend, WP__SEALING__DEVICE);
+    send_with("bob", &(struct message){.resends = page.id}, WP__SEALING__DEVICE);
     deliver("bob");
     heard();
-    return resend;
-}
-
-TEST(a_text_that_is_only_stored_does_not_count_as_seen)
-{
-    notice_then_text(false);
     acknowledge_unopened("bob");
-    assert_string_equal(after(0), "ACKNOWLEDGED bob, OVERDUE bob, WANTED desk, COVERED desk");
+    assert_string_equal(after(0), "ACKNOWLEDGED bob");
     assert_int_equal(overdue_count(), 1);
     answer(WP_COMMAND_ACKNOWLEDGE, "bob"); /* Now he has read it. */
     assert_string_equal(heard(), "ACKNOWLEDGED bob");
     assert_int_equal(overdue_count(), 0);
 }
 
-TEST(release_020_ends_a_resent_stat_only_under_the_id_of_its_text)
+/* An old log can hold the answer of release 0.2.0, which cannot say whether it has shown the text. */
+TEST_WITH(only_release_020_is_taken_to_have_shown_a_delivered_text, NULL, paging_tear_down)
 {
-    const struct message resend = notice_then_text(true);
+    fixture_init_old_level(&f, 4);
+    ward_start();
+    send_to("bob");
+    deliver("bob");
     acknowledge_unopened("bob");
     pass(0);
     assert_int_equal(overdue_count(), 1);
-    page = resend;
+    prekey_put("bob", PREKEY_0_2_0);
     acknowledge_unopened("bob");
     assert_int_equal(overdue_count(), 0);
-}
-
-/* Bob has the text, and then gets a notice too, as a member of the covering team. */
-TEST(only_release_020_is_taken_to_have_shown_a_delivered_text)
-{
-    assert_int_equal(APPLY(level, 4), WP_OK);
-    join("icu", "bob");
-    cover_set("bob", "#icu");
-    for (uint32_t is_release_020 = 0; is_release_020 < 2; is_release_020++) {
-        const char *prekey = is_release_020 ? "\n\002\010\001" : "\n\002\040\001";
-        APPLY(prekeys_put, "bob", "phone", newest_phone("bob")->number, prekey, 0, 0);
-        send_to("bob");
-        deliver("bob");
-        pass(DEADLINE_MS);
-        deliver("bob");
-        acknowledge_unopened("bob");
-        assert_int_equal(overdue_count(), !is_release_020);
-        close_with("phoned");
-    }
 }
 
 static int close_as(const char *user)
@@ -505,9 +474,7 @@ static int close_as(const char *user)
 TEST(only_its_sender_closes_a_stat_and_everybody_hears_who_did)
 {
     cover_set("bob", "cem");
-    send_to("bob"); /* It began before the upgrade. */
-    assert_int_equal(close_as("ann"), WP_E_FEATURE_LEVEL);
-    assert_int_equal(APPLY(level, 4), WP_OK);
+    send_to("bob");
     assert_string_equal(after(DEADLINE_MS), "OVERDUE bob, COVERED cem");
     close_as("bob");
     assert_int_equal(overdue_count(), 1);
@@ -520,7 +487,9 @@ TEST(only_its_sender_closes_a_stat_and_everybody_hears_who_did)
     static const char *const told[] = {"bob", "cem"};
     for (size_t i = 0; i < 2; i++) {
         struct wp_receipt_view view;
-        assert_int_equal(wp_machine_receipt(f.machine, mailbox(told[i])->number, 1, &view), WP_OK);
+        const struct wp_mailbox *box = mailbox(told[i]);
+        assert_int_equal(
+            wp_machine_receipt(f.machine, box->number, box->lanes[WP__LANE__RECEIPT].tail, &view), WP_OK);
         assert_int_equal(view.state, WP__RECEIPT_STATE__CLOSED);
         assert_int_equal(view.error, WP_E_CLOSED);
     }
@@ -528,7 +497,6 @@ TEST(only_its_sender_closes_a_stat_and_everybody_hears_who_did)
 
 TEST(a_stat_that_is_closed_before_it_arrives_does_not_escalate)
 {
-    assert_int_equal(APPLY(level, 4), WP_OK);
     page = (struct message){0};
     fixture_id(&f, f.time_ms, page.id);
     assert_int_equal(close_as("ann"), WP_OK);
@@ -539,7 +507,6 @@ TEST(a_stat_that_is_closed_before_it_arrives_does_not_escalate)
 
 TEST(a_sender_hears_that_a_former_member_does_not_get_it)
 {
-    assert_int_equal(APPLY(level, 4), WP_OK);
     join("icu", "bob");
     struct message message = {.recipient = "icu", .to_team = true, .sealing = WP__SEALING__DEVICE};
     message.parts[0] = (struct sealed_for){"bob/phone", newest_phone("bob")->enrolled->key_id};
@@ -554,7 +521,6 @@ TEST(the_wake_up_for_a_delayed_message_does_not_speak_of_a_stat)
     struct wp_push_backlog backlog;
     f.limits.urgent_deadline_s = 60;
     fixture_restart(&f);
-    assert_int_equal(APPLY(level, 4), WP_OK);
     APPLY(push_set, mailbox("ann")->number, 1, "https://push.example/");
     struct message urgent = {.recipient = "bob", .lane = WP__LANE__URGENT, .sealing = WP__SEALING__DEVICE};
     urgent.parts[0] = (struct sealed_for){"bob/phone", newest_phone("bob")->enrolled->key_id};
@@ -589,15 +555,8 @@ TEST(the_text_follows_if_the_sender_wakes_in_time)
     assert_int_equal(waiting_for("bob"), 1);
 }
 
-TEST(from_level_6_a_systems_stat_does_not_wait_for_a_recipient_with_only_a_notice)
+TEST(a_systems_stat_does_not_wait_for_a_recipient_with_only_a_notice)
 {
-    APPLY(level, 5);
-    send_to("bob");
-    deliver("bob");
-    phone_replace("bob");
-    assert_string_equal(after(RESEND_WAIT_MS), "DELIVERED bob");
-
-    APPLY(level, 6);
     send_to("cem");
     deliver("cem");
     phone_replace("cem");
@@ -607,7 +566,6 @@ TEST(from_level_6_a_systems_stat_does_not_wait_for_a_recipient_with_only_a_notic
 
 TEST(a_persons_stat_waits_only_for_the_resend_and_a_cover_with_a_notice_keeps_the_turn)
 {
-    APPLY(level, 6);
     cover_set("bob", "cem");
     page = (struct message){0};
     send_with("bob", &page, WP__SEALING__DEVICE);
@@ -620,7 +578,6 @@ TEST(a_persons_stat_waits_only_for_the_resend_and_a_cover_with_a_notice_keeps_th
 
 TEST(a_stat_that_is_resent_in_time_keeps_its_deadline)
 {
-    APPLY(level, 6);
     page = (struct message){0};
     send_with("bob", &page, WP__SEALING__DEVICE);
     phone_replace("bob");
@@ -631,12 +588,11 @@ TEST(a_stat_that_is_resent_in_time_keeps_its_deadline)
 
 TEST(a_stat_waits_while_an_earlier_device_has_its_text)
 {
-    APPLY(level, 6);
     send_to("bob");
     deliver("bob");
     f.time_ms++;
     assert_int_equal(fixture_enrol_now(&f, "bob", "tablet", ++keys)->error, WP_OK);
-    phone_start("bob", true);
+    phone_start("bob");
     pass(RESEND_WAIT_MS);
     assert_int_equal(waiting_for("bob"), 1);
     assert_int_equal(overdue_count(), 0);
@@ -649,10 +605,10 @@ TEST(an_integrations_message_does_not_wait_for_a_locked_phone)
 {
     send_to("bob");
     fixture_enrol_now(&f, "bob", "spare", ++keys);
-    phone_start("bob", true);
+    phone_start("bob");
     assert_int_equal(waiting_for("bob"), 1);
     APPLY(lock, "bob", "phone", true);
-    assert_string_equal(after(0), "REFUSED bob");
+    assert_string_equal(after(0), "REFUSED bob, OVERDUE bob, COVERED desk");
     assert_int_equal(waiting_for("bob"), 2); /* That a message is lost, and the notice of the STAT. */
 }
 
@@ -664,10 +620,9 @@ TEST(an_open_stat_follows_its_team_and_its_covering_team)
     send_to("#oncall");
     join("oncall", "cem");
     join("oncall", "cem");
-    leave("oncall", "bob");
     assert_string_equal(after(GATHER_MS), "");
     assert_int_equal(waiting_for("cem"), 1);
-    leave("oncall", "cem");
+    leave("oncall", "bob"); /* Cem has only a notice. */
     assert_string_equal(after(0), "OVERDUE_TEAM oncall, COVERED_TEAM night");
     join("night", "eva");
     assert_int_equal(waiting_for("eva"), 1);
@@ -781,7 +736,7 @@ TEST(a_team_that_loses_its_last_person_raises_an_alarm)
     APPLY(deactivate, "cem");
     pass(0);
     assert_string_equal(wp_machine_unstaffed(f.machine).first, "icu");
-    person_add("newcomer", true);
+    person_add("newcomer");
     assert_int_equal(wp_machine_unstaffed(f.machine).count, 0);
 }
 
@@ -865,7 +820,7 @@ TEST(a_cover_who_has_left_is_not_shown)
 TEST(a_load_test_raises_the_alarm_and_pages_nobody)
 {
     assert_int_equal(duty_off("bob", WP_COVER_LOAD_TEST), WP_E_INVALID);
-    person_add(BENCH_USER, true);
+    person_add(BENCH_USER);
     cover_set(BENCH_USER, WP_COVER_LOAD_TEST);
     send_to(BENCH_USER);
     assert_string_equal(after(DEADLINE_MS), "OVERDUE " BENCH_USER);
@@ -878,7 +833,7 @@ TEST(the_load_tests_cover_takes_nobody_elses_last_resort)
     cover_set("bob", WP_COVER_LOAD_TEST);
     send_to("bob");
     assert_string_equal(after(DEADLINE_MS), "OVERDUE bob, COVERED desk");
-    person_add(BENCH_USER, true);
+    person_add(BENCH_USER);
     cover_set(BENCH_USER, WP_COVER_LOAD_TEST);
     cover_set("cem", BENCH_USER);
     send_to("cem");
@@ -895,7 +850,7 @@ TEST(a_second_device_does_not_keep_it_from_a_replacement_phone)
     static const char *const parties[] = {"bob", "desk"};
     for (size_t i = 0; i < 2; i++) {
         fixture_enrol_now(&f, parties[i], "tablet", ++keys);
-        phone_start(parties[i], true);
+        phone_start(parties[i]);
         assert_int_equal(waiting_for(parties[i]), 1);
         deliver(parties[i]);
         phone_replace(parties[i]);
@@ -951,24 +906,18 @@ TEST(a_stat_without_a_deadline_does_not_age_out_in_silence)
     assert_int_equal(waiting_for("desk"), 1);
 }
 
-TEST(an_upgrade_finds_the_persons_and_leavers_and_keeps_old_rules)
+/* Stored data: level 2 has not told other shards of its persons, and its STAT keeps that level's rules. */
+TEST_WITH(an_upgrade_finds_the_persons_and_leavers_and_keeps_old_rules, NULL, paging_tear_down)
 {
-    struct wp_machine_limits limits = f.limits;
-    fixture_fini(&f);
-    fixture_init(&f);
-    f.limits = limits;
-    fixture_restart(&f);
-    APPLY(level, 2);
-    person_add("bob", true);
-    person_add("cem", true);
+    fixture_init_old_level(&f, 2);
+    ward_start();
     join("icu", "bob");
     duty_off_until("bob", "cem", f.time_ms + HOUR_MS);
     assert_int_equal(wp_machine_duty(f.machine, "bob").until_ms, 0); /* As on a replica of 0.2.0. */
     APPLY(deactivate, "cem");
     assert_int_equal(offer_new("cem"), WP_E_UNKNOWN_RECIPIENT);
     send_to("bob");
-    assert_int_equal(answer(WP_COMMAND_DECLINE, "bob"), WP_E_FEATURE_LEVEL);
-    APPLY(level, 3);
+    fixture_upgrade(&f);
     assert_string_equal(wp_machine_duty(f.machine, "bob").cover, "");
     leave("icu", "bob");
     assert_int_equal(wp_machine_unstaffed(f.machine).count, 1);

@@ -1,5 +1,5 @@
-/* The list of a page's people, openings, forwards and links (from feature level 5), on one shard and in fake
- * time. The explorer and the simulator cover several shards. */
+/* The list of a page's people, openings, forwards and links, on one shard and in fake time. The
+ * explorer and the simulator cover several shards. */
 #include <stdio.h>
 
 #include "router/state/intake/intake.h"
@@ -27,29 +27,19 @@ static uint64_t heard[8];
 static uint8_t keys;
 static const char *const people[] = {"ann", "bob", "cem", "dev", "desk", "old"};
 
-static void phone_upgrade(const char *user)
-{
-    const struct wp_device *phone = newest_phone(user);
-    assert_int_equal(APPLY(prekeys_put, user, phone->name, phone->number, "\n\002\060\001", 0, 0), WP_OK);
-}
-
 static struct sender attached(const char *user, const char *device)
 {
     return (struct sender){user, device, .epoch = fixture_attach_now(&f, user, device)->attach.epoch};
 }
 
-static void ward_start(uint32_t level)
+static void ward_start(void)
 {
-    fixture_init(&f);
     f.limits.urgent_deadline_s = URGENT_MS / 1000;
-    paging_start(level);
+    paging_start();
     keys = 0;
     memset(heard, 0, sizeof heard);
     for (size_t i = 0; i < sizeof people / sizeof people[0]; i++) {
         person_enrol(people[i], ++keys);
-        if (strcmp(people[i], "old") != 0) {
-            phone_upgrade(people[i]);
-        }
     }
     fixture_user(&f, "lab", 1);
     ann = attached("ann", "phone");
@@ -64,14 +54,18 @@ static void ward_start(uint32_t level)
 static int set_up(void **state)
 {
     (void)state;
-    ward_start(6);
+    fixture_init(&f);
+    ward_start();
     return 0;
 }
 
-static int set_up_at_level_5(void **state)
+/* Level 6, at which an upgrade begins, takes Old's stored prekey for a client in service. */
+static int set_up_at_level_6(void **state)
 {
     (void)state;
-    ward_start(5);
+    fixture_init_old_level(&f, 6);
+    ward_start();
+    prekey_put("old", PREKEY_0_2_0);
     return 0;
 }
 
@@ -395,7 +389,7 @@ TEST(a_late_delivery_gets_a_deadline_of_its_own)
     assert_string_equal(news("ann"), "UNOPENED bob");
 }
 
-TEST(delivery_counts_for_an_older_client_and_for_a_reply)
+TEST_WITH(delivery_counts_for_an_older_client_and_for_a_reply, set_up_at_level_6, paging_tear_down)
 {
     page_send(&ann, "old", URGENT, NOBODY);
     next.purpose = WP__PURPOSE__PURPOSE_OTHER;
@@ -464,7 +458,7 @@ static uint64_t returned_count(void)
 }
 
 /* Bob's phone is off, Cem has no key part, and there is neither a fallback nor a last resort. */
-static struct sent result_pass_over_cem(void)
+TEST(a_queued_result_without_a_successor_warns_the_operator_and_goes_on_following_its_role)
 {
     last_resort_clear();
     holder_set("bob");
@@ -473,24 +467,11 @@ static struct sent result_pass_over_cem(void)
     pass(3000);
     assert_int_equal(returned_count(), 1);
     holder_set("dev");
-    return page;
-}
-
-TEST(a_queued_result_without_a_successor_warns_the_operator_and_goes_on_following_its_role)
-{
-    const struct sent page = result_pass_over_cem();
     assert_string_equal(got("dev", &page), "text");
     assert_int_equal(state_of(&page), WP_PAGE_UNOPENED);
     open_on("dev", &page, NULL);
     assert_int_equal(state_of(&page), WP_PAGE_ROUTED);
     assert_int_equal(returned_count(), 1);
-}
-
-TEST_WITH(below_level_6_a_result_without_a_successor_ends, set_up_at_level_5, paging_tear_down)
-{
-    const struct sent page = result_pass_over_cem();
-    assert_string_equal(got("dev", &page), "nothing");
-    assert_int_equal(state_of(&page), WP_PAGE_RETURNED);
 }
 
 TEST(a_late_result_without_a_successor_follows_its_team_for_twelve_hours)
@@ -557,11 +538,14 @@ TEST(a_new_role_does_not_cover_in_place_of_a_removed_role_of_its_name)
     assert_string_equal(got("cem", &stat), "nothing");
 }
 
-TEST_WITH(a_page_tells_roles_apart_by_the_rules_of_its_own_level, set_up_at_level_5, paging_tear_down)
+/* Stored data: the role and the first page are from level 5. */
+TEST_WITH(a_page_tells_roles_apart_by_the_rules_of_its_own_level, NULL, paging_tear_down)
 {
+    fixture_init_old_level(&f, 5);
+    ward_start();
     holder_set("bob");
     const struct sent before = page_send(&ann, "%cardio", STAT, EVERYBODY);
-    assert_int_equal(APPLY(level, 6), WP_OK);
+    fixture_upgrade(&f);
     const struct sent after = page_send(&ann, "%cardio", STAT, EVERYBODY);
     holder_set("dev"); /* The role is from before the upgrade. */
     assert_string_equal(got("dev", &after), "text");
@@ -670,7 +654,7 @@ TEST(a_phone_that_was_unused_for_a_week_gets_what_the_desktop_has_stored)
 {
     const uint32_t phone = newest_phone("bob")->number;
     assert_int_equal(fixture_enrol_now(&f, "bob", "desktop", ++keys)->error, WP_OK);
-    phone_upgrade("bob");
+    prekey_put("bob", PREKEY_CURRENT);
     f.time_ms += UINT64_C(8) * 24 * HOUR_MS;
     attached("bob", "desktop");
     lab = attached("lab", "d1");
@@ -753,8 +737,7 @@ TEST(a_new_holder_who_has_the_name_of_a_former_cover_needs_the_text)
     assert_int_equal(APPLY(deactivate, "cem"), WP_OK);
     assert_int_equal(APPLY(reuse, "cem"), WP_OK);
     assert_int_equal(fixture_enrol_now(&f, "cem", "new", ++keys)->error, WP_OK);
-    phone_ready("cem", true);
-    phone_upgrade("cem");
+    phone_ready("cem");
     pass(1000);
     holder_set("cem");
     assert_string_equal(got("cem", &page), "notice");
@@ -834,11 +817,10 @@ TEST(a_forward_that_is_not_taken_returns)
     const struct sent page = page_send(&ann, "bob", STAT, NOBODY);
     take("bob", &page);
     forward("bob", "cem", &page);
-    forward("bob", "old", &page);
     news("ann");
     news("bob");
-    assert_string_equal(list_for("old", &page), "bob cem? old");
-    assert_true(is_rung("cem") && !is_rung("old") && !is_rung("bob"));
+    assert_string_equal(list_for("cem", &page), "bob cem?");
+    assert_true(is_rung("cem") && !is_rung("bob"));
     assert_int_equal(overdue_count(), 0);
     pass(DEADLINE_MS);
     assert_string_equal(news("ann"), "RETURNED cem");
@@ -1124,23 +1106,17 @@ TEST(a_follow_up_also_goes_to_the_next_holder)
 }
 
 /* Ann fetches the list while Cem holds the role, and it passes to Dev before her follow-up arrives. */
-static struct sent follow_up_cross_hand_over(struct sent *ret_page, int refusal)
-{
-    holder_set("bob");
-    *ret_page = page_send(&ann, "%cardio", STAT, EVERYBODY);
-    take("bob", ret_page);
-    holder_set("cem");
-    list_for("ann", ret_page);
-    const uint32_t version = reply.state.version;
-    holder_set("dev");
-    return LINK("ann", ret_page, .planned = NAMES("bob", "cem"), .is_follow_up = true, .version = &version,
-        .refusal = refusal);
-}
-
 TEST(a_follow_up_that_was_encrypted_for_an_earlier_holder_is_refused)
 {
-    struct sent page;
-    const struct sent stale = follow_up_cross_hand_over(&page, WP_E_STALE_DEVICES);
+    holder_set("bob");
+    const struct sent page = page_send(&ann, "%cardio", STAT, EVERYBODY);
+    take("bob", &page);
+    holder_set("cem");
+    list_for("ann", &page);
+    const uint32_t version = reply.state.version;
+    holder_set("dev");
+    const struct sent stale = LINK("ann", &page, .planned = NAMES("bob", "cem"), .is_follow_up = true,
+        .version = &version, .refusal = WP_E_STALE_DEVICES);
     assert_string_equal(got("dev", &stale), "nothing");
     const struct sent link = LINK("ann", &page, .planned = NAMES("bob", "dev"), .is_follow_up = true);
     assert_string_equal(got("dev", &link), "text");
@@ -1163,13 +1139,6 @@ TEST(a_new_holder_hears_of_a_reply_that_has_crossed_the_follow_up)
     assert_string_equal(got("cem", &crossed), "notice");
     assert_string_equal(news("bob"), "WANTED cem");
     assert_string_equal(got("cem", &passed_on), "nothing"); /* Ann's phone has sent that. */
-}
-
-TEST_WITH(below_level_6_a_follow_up_can_cross_a_hand_over, set_up_at_level_5, paging_tear_down)
-{
-    struct sent page;
-    const struct sent link = follow_up_cross_hand_over(&page, WP_OK);
-    assert_string_equal(got("dev", &link), "notice");
 }
 
 TEST(only_the_holder_whom_a_follow_up_awaits_can_open_it)
@@ -1276,7 +1245,7 @@ TEST(an_opened_page_climbs_with_its_links_and_stops_before_the_last_resort)
     pass(1);
     assert_string_equal(got("cem", &page), "text");
     assert_string_equal(got("cem", &link), "text");
-    assert_string_equal(reminded(), " cem"); /* Bob's phone would not report a Can't. */
+    assert_string_equal(reminded(), " bob cem");
     open_on("cem", &page, NULL);
     pass(URGENT_MS);
     assert_string_equal(got("dev", &page), "text");
@@ -1334,7 +1303,7 @@ TEST(a_cover_without_a_phone_is_skipped_and_a_mere_notice_stops_nothing)
     assert_string_equal(got("dev", &page), "text");
 }
 
-TEST(a_page_stops_climbing_at_a_client_that_reports_no_take)
+TEST_WITH(a_page_stops_climbing_at_a_client_that_reports_no_take, set_up_at_level_6, paging_tear_down)
 {
     climbing_start();
     cover_set("old", "dev");

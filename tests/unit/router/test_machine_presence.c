@@ -11,8 +11,6 @@
 #define URGENT WP__LANE__URGENT
 #define ACTION(name) WP__COMMAND_ROLE__ACTION__##name
 #define ACT(kind) WP__ACT__KIND__##kind
-#define SENDS_ACTS "\n\004\060\001\070\001"
-#define REPORTS_PAGES "\n\002\060\001"
 
 static struct fixture other; /* The shard that is not in `f`. */
 static struct sender ann;
@@ -55,12 +53,6 @@ static void settle(void)
     }
 }
 
-static void phone_upgrade(const char *user, const char *prekey)
-{
-    const struct wp_device *phone = newest_phone(user);
-    assert_int_equal(APPLY(prekeys_put, user, phone->name, phone->number, prekey, 0, 0), WP_OK);
-}
-
 static bool are_placed(void)
 {
     return fixture_shard_of(&f, "ann") == 1 && fixture_shard_of(&f, "bob") == 1 &&
@@ -73,20 +65,18 @@ static void ward_start(uint32_t level)
     static const char *const people[] = {"ann", "bob", "cem", "dev"};
     for (uint32_t shard = 1; shard <= SHARDS; shard++) {
         other = f;
-        fixture_init(&f);
-        f.shard = shard;
+        fixture_init_shard(&f, shard, level);
         f.limits.shard_count = SHARDS;
         f.limits.urgent_deadline_s = URGENT_MS / 1000;
-        f.limits.urgent_climbs = level >= 6;
+        f.limits.urgent_climbs = true;
         for (uint32_t key = 0; !are_placed(); key++) {
             wp_put_u32le(f.limits.hash_key, key);
         }
-        paging_start(level);
+        paging_start();
     }
     for (size_t i = 0; i < sizeof people / sizeof people[0]; i++) {
         at(people[i]);
         person_enrol(people[i], (uint8_t)(i + 1));
-        phone_upgrade(people[i], SENDS_ACTS);
     }
     at("ann");
     ann = (struct sender){"ann", "phone", .epoch = fixture_attach_now(&f, "ann", "phone")->attach.epoch};
@@ -97,14 +87,15 @@ static void ward_start(uint32_t level)
 static int set_up(void **state)
 {
     (void)state;
-    ward_start(6);
+    ward_start(WP_FEATURE_LEVEL_MAX);
     return 0;
 }
 
-static int set_up_at_level_5(void **state)
+/* Level 6, at which an upgrade begins, takes a stored prekey of release 0.5.0 for a client in service. */
+static int set_up_at_level_6(void **state)
 {
     (void)state;
-    ward_start(5);
+    ward_start(6);
     return 0;
 }
 
@@ -355,20 +346,15 @@ TEST(a_finished_page_costs_nothing_until_it_is_asked_again)
     assert_true(is_alerted("ann"));
 }
 
-static void departure_expect_unrecorded(void)
+TEST_WITH(a_page_with_an_older_device_is_not_watched, set_up_at_level_6, tear_down)
 {
+    at("cem");
+    prekey_put("cem", PREKEY_0_5_0);
     page_send("cem", URGENT, "cem");
     uint64_t before = records();
     duty_set("cem", true);
     duty_set("ann", true);
     assert_int_equal(records(), before);
-}
-
-TEST(a_page_with_an_older_device_is_not_watched)
-{
-    at("cem");
-    phone_upgrade("cem", REPORTS_PAGES);
-    departure_expect_unrecorded();
 }
 
 static uint32_t statuses_kept(const char *user)
@@ -382,22 +368,17 @@ static uint32_t statuses_kept(const char *user)
     return count;
 }
 
-TEST(a_status_that_no_device_will_get_is_not_kept)
+TEST_WITH(a_status_that_no_device_will_get_is_not_kept, set_up_at_level_6, tear_down)
 {
     at("eve");
     assert_int_equal(APPLY(user_add, "eve"), WP_OK);
     assert_int_equal(fixture_enrol_now(&f, "eve", "phone", 5)->error, WP_OK);
-    phone_subscribe("eve", true);
+    phone_subscribe("eve");
     page_send("eve", URGENT, "eve");
     act("ann", ACT(WRITE));
     assert_int_equal(statuses_kept("eve"), 1);
-    phone_upgrade("eve", REPORTS_PAGES);
+    prekey_put("eve", PREKEY_0_5_0);
     assert_int_equal(statuses_kept("eve"), 0);
-}
-
-TEST_WITH(a_page_of_level_5_is_not_watched, set_up_at_level_5, tear_down)
-{
-    departure_expect_unrecorded();
 }
 
 TEST(a_cover_who_is_off_duty_leaves_the_page_with_the_addressee)

@@ -45,7 +45,6 @@ TEST(test_an_outcome_counts_only_for_its_own_subscription_and_messages)
     struct fixture f;
     fixture_init(&f);
     fixture_begin(&f);
-    fixture_level(&f, WP_FEATURE_LEVEL_MAX);
     fixture_user_add(&f, "pat");
     fixture_apply(&f);
     assert_int_equal(fixture_enrol_now(&f, "pat", "phone", 1)->error, WP_OK);

@@ -1,4 +1,4 @@
-/* Copies and read marks are quiet messages. From feature level 3 they make no `delivered` receipt, and do not
+/* Copies and read marks are quiet messages. They make no `delivered` receipt, and do not
  * return to the device that wrote them. Every step ends with a restart. */
 #include "base/error.h"
 #include "tests/support/test.h"
@@ -15,8 +15,9 @@ static void step(void)
     fixture_begin(&f);
 }
 
-static void begin_at(uint32_t level)
+static int set_up(void **state)
 {
+    (void)state;
     fixture_init(&f);
     fixture_user(&f, "ann", 2);
     fixture_user(&f, "bob", 1);
@@ -24,11 +25,11 @@ static void begin_at(uint32_t level)
     fixture_attach_now(&f, "ann", "d1");
     fixture_begin(&f);
     fixture_subscribe_receipts(&f, "ann", "d1", 1, true, true);
-    fixture_level(&f, level);
     step();
+    return 0;
 }
 
-TEST_FIXTURE(NULL, machine_tear_down);
+TEST_FIXTURE(set_up, machine_tear_down);
 
 static void submit(struct sender *sender, struct message message)
 {
@@ -54,7 +55,6 @@ static const char *owed_to_ann(uint32_t device)
 
 TEST(only_what_a_sender_sees_is_reported_as_delivered)
 {
-    begin_at(3);
     submit(&ann, (struct message){.recipient = "bob", .quiet = true});
     acknowledge(BOB, 1, WP__LANE__ROUTINE, 1);
     assert_string_equal(receipts(), "");
@@ -73,7 +73,6 @@ TEST(only_what_a_sender_sees_is_reported_as_delivered)
 TEST(a_quiet_message_that_expires_is_reported)
 {
     struct wp_receipt_view view;
-    begin_at(3);
     submit(&ann, (struct message){.recipient = "bob", .ttl_ms = MINUTE_MS, .quiet = true});
     f.time_ms += MINUTE_MS;
     fixture_expire_now(&f, 10);
@@ -85,7 +84,6 @@ TEST(a_copy_goes_only_to_the_other_device)
 {
     struct sender bob = {.user = "bob", .device = "d1", .epoch = 1};
     struct wp_pending earlier;
-    begin_at(3);
     submit(&bob, (struct message){.recipient = "ann"});
     fixture_submit(&f, &ann, &(struct message){.recipient = "ann", .quiet = true});
     fixture_apply(&f);
@@ -104,7 +102,6 @@ TEST(a_copy_goes_only_to_the_other_device)
 
 TEST(a_note_to_oneself_reaches_every_device)
 {
-    begin_at(3);
     submit(&ann, (struct message){.recipient = "ann"});
     assert_string_equal(owed_to_ann(1), "1");
     assert_string_equal(owed_to_ann(2), "1");
@@ -112,7 +109,6 @@ TEST(a_note_to_oneself_reaches_every_device)
 
 TEST(the_copy_of_an_only_device_is_not_kept)
 {
-    begin_at(3);
     fixture_device_remove(&f, "ann", "d2");
     submit(&ann, (struct message){.recipient = "ann", .ttl_ms = MINUTE_MS, .quiet = true});
     assert_int_equal(fixture_messages(&f), 0);
@@ -126,18 +122,8 @@ TEST(a_device_with_a_backlog_gets_its_copy_back)
 {
     struct sender bob = {.user = "bob", .device = "d1", .epoch = 1};
     struct wp_pending copy;
-    begin_at(3);
     fixture_fill(&f, &bob, "ann", WP__LANE__ROUTINE, 100);
     fixture_begin(&f);
     submit(&ann, (struct message){.recipient = "ann", .quiet = true});
     assert_true(wp_machine_next_pending(f.machine, ANN, 1, WP__LANE__ROUTINE, 100, f.time_ms, &copy));
-}
-
-TEST(level_2_applies_as_it_did)
-{
-    begin_at(2);
-    submit(&ann, (struct message){.recipient = "ann", .quiet = true});
-    assert_string_equal(owed_to_ann(1), "1");
-    acknowledge(ANN, 1, WP__LANE__ROUTINE, 1);
-    assert_string_equal(receipts(), "1");
 }

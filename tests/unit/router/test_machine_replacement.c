@@ -1,4 +1,4 @@
-/* Replacements, cancels and continuing alarms at feature level 4, on one shard in fake time. The simulator
+/* Replacements, cancels and continuing alarms, on one shard in fake time. The simulator
  * covers several shards. */
 #include "proto/alert_order.h"
 #include "proto/report/figures.h"
@@ -15,7 +15,7 @@
 #define URGENT_MS UINT64_C(600000)
 #define START_S UINT64_C(1772352060)
 
-static const char *const people[] = {"bob", "cem", "dev", "eva", "desk", "old"};
+static const char *const people[] = {"bob", "cem", "dev", "eva", "desk"};
 #define PEOPLE (sizeof people / sizeof people[0])
 
 static const uint8_t key[WP_ALERT_SIZE] = {1};
@@ -165,6 +165,18 @@ static void acknowledge(const char *user, const struct page *page)
     assert_int_equal(answer(WP_COMMAND_ACKNOWLEDGE, user, page), WP_OK);
 }
 
+/* The phone stores the newest message of its lane. */
+static void fetch(const char *user, Wp__Lane lane)
+{
+    fixture_acknowledge_one(&f, mailbox(user)->number, 1, lane, mailbox(user)->lanes[lane].tail);
+}
+
+static void open_on(const char *user, const struct page *page)
+{
+    fetch(user, page->lane);
+    page_open(user, "lab", page->id);
+}
+
 static enum wp_page_state state_of(const struct page *page)
 {
     const struct wp_trace *trace = wp_trace_newest(f.machine, page->id);
@@ -247,19 +259,16 @@ static void previous_ask(uint64_t seen_s)
     }
 }
 
-/* Cem covers for Bob, and Desk is the last resort. Old's phone cannot acknowledge. */
-static void ward_start(uint32_t level)
+/* Cem covers for Bob, and Desk is the last resort. */
+static void ward_start(void)
 {
     memset(heard_until, 0, sizeof heard_until);
     order = 7;
-    fixture_init(&f);
     f.limits.stat_per_minute_max = 0;
     f.limits.urgent_deadline_s = URGENT_MS / 1000;
-    paging_start(level);
+    paging_start();
     for (size_t i = 0; i < PEOPLE; i++) {
-        assert_int_equal(APPLY(user_add, people[i]), WP_OK);
-        assert_int_equal(fixture_enrol_now(&f, people[i], "phone", (uint8_t)(i + 1))->error, WP_OK);
-        phone_subscribe(people[i], strcmp(people[i], "old") != 0);
+        person_enrol(people[i], (uint8_t)(i + 1));
     }
     assert_int_equal(APPLY(user_add, "lab"), WP_OK);
     cover_set("bob", "cem");
@@ -270,14 +279,17 @@ static void ward_start(uint32_t level)
 static int set_up(void **state)
 {
     (void)state;
-    ward_start(4);
+    fixture_init(&f);
+    ward_start();
     return 0;
 }
 
+/* For stored data: a page of level 3 has neither its key nor its readers. */
 static int set_up_at_level_3(void **state)
 {
     (void)state;
-    ward_start(3);
+    fixture_init_old_level(&f, 3);
+    ward_start();
     return 0;
 }
 
@@ -327,10 +339,10 @@ TEST(a_correction_follows_a_forward)
     assert_int_equal(forward("bob", &first, "dev", false), WP_OK);
     assert_int_equal(forward("bob", &first, "dev", false), WP_OK);
     assert_int_equal(forward("dev", &first, "eva", false), WP_OK);
-    assert_int_equal(answer(WP_COMMAND_ACKNOWLEDGE, "dev", &first), WP_E_NOT_FOUND);
     acknowledge("bob", &first);
+    pass(0);
     assert_string_equal(holders(&first), "bob");
-    assert_string_equal(heard("dev"), "");
+    assert_string_equal(heard("dev"), "ACKNOWLEDGED bob");
     previous_ask(0);
     assert_string_equal(previous.readers, "eva dev bob");
     struct page second = SENT("bob", URGENT);
@@ -371,9 +383,6 @@ TEST(no_correction_follows_a_forward_that_was_taken_back)
     struct page second = SENT("bob", STAT);
     assert_string_equal(holders(&second), "bob");
     assert_string_equal(heard("dev"), "");
-
-    struct page other = SENT("bob", STAT, .has_no_key = true);
-    assert_int_equal(forward("bob", &other, "dev", false), WP_E_NOT_FOUND);
 }
 
 TEST(the_alarm_stays_on_without_a_deadline)
@@ -464,8 +473,8 @@ TEST(whoever_acted_on_the_old_value_gets_the_correction)
     struct page second = SENT("bob", URGENT);
     assert_string_equal(holders(&second), "bob cem");
     assert_string_equal(heard("cem"), "ACKNOWLEDGED_COVER cem, REPLACED lab");
-    fixture_acknowledge_one(&f, mailbox("bob")->number, 1, URGENT, 1);
-    fixture_acknowledge_one(&f, mailbox("cem")->number, 1, URGENT, 1);
+    open_on("bob", &second);
+    open_on("cem", &second);
     pass(DAY_MS - 1);
     struct page third = SENT("bob", STAT);
     assert_string_equal(holders(&third), "bob cem");
@@ -513,16 +522,11 @@ TEST(a_refused_correction_reaches_the_readers)
 }
 
 /* The only member of #annex has no phone, so the last resort gets its pages. */
-TEST(a_teams_page_whose_copies_are_all_refused_has_its_key_from_level_5)
+TEST(a_teams_page_whose_copies_are_all_refused_has_its_key)
 {
     assert_int_equal(APPLY(user_add, "porter"), WP_OK);
     assert_int_equal(APPLY(team_add, "annex"), WP_OK);
     assert_int_equal(APPLY(members_add, "annex", NAMES("porter"), 1), WP_OK);
-    struct page old = SENT("#annex", URGENT, .member = "porter");
-    cancel(0);
-    assert_int_equal(state_of(&old), WP_PAGE_ROUTING);
-
-    assert_int_equal(APPLY(level, 5), WP_OK);
     struct page first = SENT("#annex", URGENT, .member = "porter");
     pass(URGENT_MS);
     assert_string_equal(holders(&first), "desk");
@@ -569,15 +573,6 @@ TEST(a_page_for_an_integration_takes_over_only_from_another)
     assert_int_equal(state_of(&third), WP_PAGE_SETTLED);
     assert_true(state_of(&first) == WP_PAGE_ESCALATING && overdue_count() == 1);
     assert_true(cancel(0) && overdue_count() == 0);
-}
-
-TEST(a_delivery_does_not_settle_what_its_readers_can_acknowledge)
-{
-    SENT("bob", STAT);
-    struct page second = SENT("old", STAT);
-    fixture_acknowledge_one(&f, mailbox("old")->number, 1, STAT, 1);
-    pass(DEADLINE_MS);
-    assert_true(wp_page_overdue(state_of(&second)));
 }
 
 TEST(an_update_inherits_the_wait_of_an_urgent_page)
@@ -641,20 +636,14 @@ TEST(a_readers_copy_is_no_delivery_to_the_recipient)
     assert_int_equal(state_of(&second), WP_PAGE_ROUTING);
 }
 
-/* The phone stores all that its lane holds. */
-static void fetch(const char *user, Wp__Lane lane)
-{
-    fixture_acknowledge_one(&f, mailbox(user)->number, 1, lane, mailbox(user)->lanes[lane].tail);
-}
-
-/* Cem acknowledges Bob's STAT. Its correction is stored on Bob's phone, but not on hers. */
+/* Cem acknowledges Bob's STAT. Its correction is opened by Bob, but not by her. */
 static struct page correction_misses_the_cover(void)
 {
     struct page stat = SENT("bob", STAT);
     pass(DEADLINE_MS);
     acknowledge("cem", &stat);
     struct page correction = SENT("bob", URGENT);
-    fetch("bob", URGENT);
+    open_on("bob", &correction);
     return correction;
 }
 
@@ -666,7 +655,7 @@ TEST(a_correction_waits_for_whoever_acknowledged)
     pass(1);
     assert_string_equal(holders(&correction), "cem desk");
     assert_non_null(wp_trace_step(wp_trace_newest(f.machine, correction.id), WP_STEP_DELAYED, "cem"));
-    fetch("desk", URGENT);
+    open_on("desk", &correction);
     assert_int_equal(state_of(&correction), WP_PAGE_ROUTED);
 }
 
@@ -689,21 +678,21 @@ static const char *desk_calls(const struct page *page)
         assert_int_equal(wp_state_get(f.store, wp_key_slice(&stored), &value), WP_OK);
         for (size_t i = 0; i < PEOPLE; i++) {
             char words[64];
-            size_t size = (size_t)sprintf(words, "a STAT that %s acknowledged", people[i]);
+            size_t size = (size_t)sprintf(words, "a page that %s has seen", people[i]);
             if (memmem(value.data, value.size, words, size)) {
                 sprintf(names + strlen(names), "@%s", people[i]);
             }
         }
         wp_buffer_free(&value);
     }
-    fetch("desk", page->lane);
+    open_on("desk", page);
     return names;
 }
 
-/* The same, if Bob has it by then. */
+/* The same, if Bob has opened it by then. */
 static const char *missed_by(const struct page *page)
 {
-    fetch("bob", page->lane);
+    open_on("bob", page);
     return desk_calls(page);
 }
 
@@ -727,11 +716,11 @@ TEST(each_correction_is_followed_to_the_owner_for_a_day)
     assert_string_equal(correction_misses(), "@cem");
     assert_string_equal(correction_misses(), "@cem");
     struct page taken = SENT("bob", URGENT);
-    fetch("cem", URGENT);
+    open_on("cem", &taken);
     assert_string_equal(missed_by(&taken), "");
     restart();
     assert_string_equal(correction_misses(), "@cem");
-    pass(DAY_MS - 4 * URGENT_MS);
+    pass(DAY_MS - URGENT_MS); /* Her opening has begun the day anew. */
     assert_string_equal(correction_misses(), "");
 }
 
@@ -808,7 +797,7 @@ static void new_phone_fetches(const char *user)
     pass(1);
     APPLY(grant_replace, user, 40, "phone");
     assert_int_equal(APPLY(enrol, user, "phone", 40, 40, f.time_ms), WP_OK);
-    phone_ready(user, true);
+    phone_ready(user);
     fixture_acknowledge_one(
         &f, mailbox(user)->number, newest_phone(user)->number, URGENT, mailbox(user)->lanes[URGENT].tail);
 }
@@ -821,11 +810,12 @@ TEST(a_key_part_for_a_lost_phone_does_not_reach_an_owner)
     assert_string_equal(missed_by(&correction), "@cem");
 }
 
-TEST(a_correction_ends_when_whoever_acknowledged_has_it)
+TEST(a_correction_ends_when_whoever_acknowledged_has_opened_it)
 {
     struct page correction = correction_misses_the_cover();
-    assert_int_equal(state_of(&correction), WP_PAGE_ROUTING);
     fetch("cem", URGENT);
+    assert_true(wp_page_open(state_of(&correction)));
+    open_on("cem", &correction);
     assert_int_equal(state_of(&correction), WP_PAGE_ROUTED);
 }
 
@@ -846,7 +836,7 @@ TEST(a_fallback_that_had_the_earlier_text_is_told_that_it_reached_nobody)
     fetch("desk", URGENT);
     pass(URGENT_MS);
     assert_string_equal(holders(&correction), "bob desk");
-    fetch("desk", URGENT);
+    open_on("desk", &correction);
     assert_int_equal(state_of(&correction), WP_PAGE_ROUTED);
 }
 
@@ -1261,7 +1251,7 @@ TEST(a_step_back_does_not_cover_the_stats_that_a_wrong_time_aged_out)
 TEST_WITH(a_correction_reaches_whoever_acknowledged_before_the_upgrade, set_up_at_level_3, paging_tear_down)
 {
     cover_acknowledges();
-    APPLY(level, 4);
+    fixture_upgrade(&f);
     struct page correction = SENT("bob", URGENT);
     assert_string_equal(holders(&correction), "bob cem");
     assert_string_equal(missed_by(&correction), "@cem");
@@ -1270,7 +1260,7 @@ TEST_WITH(a_correction_reaches_whoever_acknowledged_before_the_upgrade, set_up_a
 TEST_WITH(only_a_correction_replaces_a_result_from_before_the_upgrade, set_up_at_level_3, paging_tear_down)
 {
     struct page old = overdue_sent();
-    APPLY(level, 4);
+    fixture_upgrade(&f);
     struct page report = SENT("bob", STAT, .seen_s = 10);
     assert_true(wp_page_open(state_of(&old)));
     assert_string_equal(holders(&report), "bob cem");
@@ -1282,7 +1272,7 @@ TEST_WITH(only_a_correction_replaces_a_result_from_before_the_upgrade, set_up_at
 TEST_WITH(a_correction_needs_no_date_of_the_page_that_it_replaces, set_up_at_level_3, paging_tear_down)
 {
     struct page old = SENT("bob", STAT);
-    APPLY(level, 4);
+    fixture_upgrade(&f);
     SENT("bob", STAT, .seen_s = 20, .severity = 1);
     assert_int_equal(state_of(&old), WP_PAGE_RECALLED);
 }
@@ -1329,7 +1319,7 @@ static struct wp_page_head distant_stat_covered(void)
 TEST_WITH(a_covers_shard_passes_on_its_readers_from_before_the_upgrade, set_up_at_level_3, paging_tear_down)
 {
     const struct wp_page_head head = distant_stat_covered();
-    APPLY(level, 4);
+    fixture_upgrade(&f);
     Wp__TraceHead stored = wp_page_head_encode(&head);
     Wp__AlertSignal replace = WP__ALERT_SIGNAL__INIT;
     replace.kind = WP__ALERT_SIGNAL__KIND__REPLACE;

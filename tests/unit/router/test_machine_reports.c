@@ -96,23 +96,18 @@ static size_t earlier_count(const char *sender, uint64_t report, Wp__Lane lane_m
 }
 
 /* Cem covers for Bob, and Desk is the last resort. */
-static void ward_start(uint32_t level)
+static int set_up(void **state)
 {
+    (void)state;
     fixture_init(&f);
     f.limits.stat_per_minute_max = 0;
-    paging_start(level);
+    paging_start();
     for (size_t i = 0; i < PEOPLE; i++) {
         person_enrol(people[i], (uint8_t)(i + 1));
     }
     assert_int_equal(APPLY(user_add, "lab"), WP_OK);
     cover_set("bob", "cem");
     lab = (struct sender){.user = "lab", .device = "engine", .epoch = 1};
-}
-
-static int set_up(void **state)
-{
-    (void)state;
-    ward_start(6);
     return 0;
 }
 
@@ -255,14 +250,4 @@ TEST(a_full_table_drops_its_oldest_page)
     f.index++;
     assert_int_equal(fixture_rows(&f, WP_KEY_REPORTS), WP_REPORTS_MAX);
     assert_int_equal(earlier_count("lab", 0, ROUTINE), 0);
-}
-
-TEST(link_keys_are_ignored_below_level_5)
-{
-    fixture_fini(&f);
-    ward_start(4);
-    SENT("bob", STAT);
-    const struct report normal = SENT("dev", ROUTINE);
-    assert_string_equal(holders(&normal), "dev");
-    assert_int_equal(fixture_rows(&f, WP_KEY_REPORTS), 0);
 }

@@ -185,16 +185,15 @@ static void restart_with(const char *last_resort)
 }
 
 /* The laboratory sends routine pages. Sue is the fallback, and Desk the last resort. Nia has no phone. */
-static int set_up_at(uint32_t level)
+static void ward_start(void)
 {
-    fixture_init(&f);
     f.limits.urgent_deadline_s = URGENT_MS / 1000;
     f.limits.stat_ring_hours = 12;
     f.limits.mailbox_messages_max = 100;
     f.limits.mailbox_bytes_max = 1U << 30;
     f.limits.body_bytes_max = 1U << 20;
     f.limits.stat_per_minute_max = 20;
-    paging_start(level);
+    paging_start();
     keys = 0;
     heard_until = 0;
     for (const char *const *name = NAMES("ann", "bob", "cem", "sue", "desk"); *name; name++) {
@@ -203,32 +202,21 @@ static int set_up_at(uint32_t level)
     assert_int_equal(APPLY(user_add, "nia"), WP_OK);
     fixture_user(&f, "lab", 1);
     fixture_attach_now(&f, "lab", "d1");
-    phone_subscribe("lab", true);
+    phone_subscribe("lab");
     lab = (struct sender){"lab", "d1", newest_phone("lab")->epoch, 0};
     ann = (struct sender){"ann", "phone", newest_phone("ann")->epoch, 0};
     fallback_set("sue");
     memset(&page, 0, sizeof page);
     page.from = &lab;
     page.body_size = 16;
-    return 0;
 }
 
 static int set_up(void **state)
 {
     (void)state;
-    return set_up_at(4);
-}
-
-static int set_up_at_level_3(void **state)
-{
-    (void)state;
-    return set_up_at(3);
-}
-
-static int set_up_at_level_5(void **state)
-{
-    (void)state;
-    return set_up_at(5);
+    fixture_init(&f);
+    ward_start();
+    return 0;
 }
 
 TEST_FIXTURE(set_up, machine_tear_down);
@@ -503,14 +491,17 @@ static void assert_fallback_has_text(uint32_t index, const uint8_t *id)
     wp__envelope__free_unpacked(text, NULL);
 }
 
-TEST(from_level_5_a_text_is_stored_once_and_both_kinds_of_record_reach_the_fallback)
+/* Stored data: a deferred page of level 4 has a second copy of its text. */
+TEST_WITH(a_text_is_stored_once_and_both_kinds_of_record_reach_the_fallback, NULL, machine_tear_down)
 {
     uint8_t earlier[WP_UUID_SIZE];
+    fixture_init_old_level(&f, 4);
+    ward_start();
     page.body_size = LONG_TEXT_SIZE;
     assert_int_equal(send_to("bob"), WP_OK);
     memcpy(earlier, page.id, sizeof earlier);
     assert_int_equal(long_texts_stored(), 2);
-    assert_int_equal(APPLY(level, 5), WP_OK);
+    fixture_upgrade(&f);
     assert_int_equal(send_to("bob"), WP_OK);
     assert_int_equal(long_texts_stored(), 3);
     fixture_crash(&f, 1);
@@ -541,12 +532,12 @@ static void removed_rows_check(void)
     assert_fallback_has_text(2, page.id);
 }
 
-TEST_WITH(a_deferred_page_takes_its_text_from_a_row_that_is_removed, set_up_at_level_5, machine_tear_down)
+TEST(a_deferred_page_takes_its_text_from_a_row_that_is_removed)
 {
     removed_rows_check();
 }
 
-TEST_WITH(a_deferred_page_takes_its_text_from_a_pack, set_up_at_level_5, machine_tear_down)
+TEST(a_deferred_page_takes_its_text_from_a_pack)
 {
     page.has_company = true;
     removed_rows_check();
@@ -566,7 +557,7 @@ static bool pack_keeps(struct wp_slice bytes)
     return found;
 }
 
-TEST_WITH(a_pack_loses_the_held_parts_of_a_page_that_has_started, set_up_at_level_5, machine_tear_down)
+TEST(a_pack_loses_the_held_parts_of_a_page_that_has_started)
 {
     uint8_t id[WP_UUID_SIZE];
     page.has_company = true;
@@ -578,7 +569,7 @@ TEST_WITH(a_pack_loses_the_held_parts_of_a_page_that_has_started, set_up_at_leve
     assert_true(pack_keeps(wp_slice(id, sizeof id)));
 }
 
-TEST_WITH(a_pack_loses_a_recalled_text, set_up_at_level_5, machine_tear_down)
+TEST(a_pack_loses_a_recalled_text)
 {
     uint8_t id[WP_UUID_SIZE];
     as_ann(WP__LANE__ROUTINE);
@@ -702,7 +693,7 @@ TEST(a_notice_for_the_former_holder_of_a_name_does_not_serve_the_next)
     assert_int_equal(apply(WP_COMMAND_USER_REUSE, &reuse.base), WP_OK);
     f.time_ms += 1000;
     assert_int_equal(fixture_enrol_now(&f, "cem", "phone", ++keys)->error, WP_OK);
-    phone_ready("cem", true);
+    phone_ready("cem");
     assert_int_equal(APPLY(members_add, "night", NAMES("cem"), 1), WP_OK);
     assert_int_equal(APPLY(deactivate, "sue"), WP_OK);
     pass(1000);
@@ -881,7 +872,7 @@ TEST(a_covers_next_phone_is_also_told_that_a_stat_has_reached_nobody)
     deliver("sue");
     restart();
     assert_int_equal(fixture_enrol_now(&f, "sue", "tablet", ++keys)->error, WP_OK);
-    phone_ready("sue", true);
+    phone_ready("sue");
     after(0);
     assert_int_equal(queued("sue", page.lane), 1);
     assert_true(is_told_unreached("sue"));
@@ -1068,7 +1059,7 @@ static const char *flood_text(void)
 TEST(a_flood_becomes_one_notice_with_a_count)
 {
     for (int i = 0; i < 50; i++) {
-        assert_int_equal(send_to("bob"), WP_OK);
+        assert_int_equal(send_to("nobody"), WP_E_UNKNOWN_RECIPIENT);
     }
     assert_int_equal(APPLY(deactivate, "bob"), WP_OK);
     pass(0);
@@ -1097,7 +1088,7 @@ static void backlog_queue(int count)
     }
 }
 
-TEST_WITH(all_waiting_pages_of_a_leaver_reach_the_fallback, set_up_at_level_5, machine_tear_down)
+TEST(all_waiting_pages_of_a_leaver_reach_the_fallback)
 {
     backlog_queue(50);
     assert_int_equal(APPLY(deactivate, "bob"), WP_OK);
@@ -1110,7 +1101,7 @@ TEST_WITH(all_waiting_pages_of_a_leaver_reach_the_fallback, set_up_at_level_5, m
     }
 }
 
-TEST_WITH(a_batch_that_expires_together_reaches_the_fallback, set_up_at_level_5, machine_tear_down)
+TEST(a_batch_that_expires_together_reaches_the_fallback)
 {
     page.ttl_ms = UINT64_C(2) * MINUTE_MS;
     backlog_queue(50);
@@ -1120,7 +1111,7 @@ TEST_WITH(a_batch_that_expires_together_reaches_the_fallback, set_up_at_level_5,
     assert_int_equal(queued("sue", WP__LANE__ROUTINE), 50);
 }
 
-TEST_WITH(an_urgent_batch_that_is_late_together_reaches_the_fallback, set_up_at_level_5, machine_tear_down)
+TEST(an_urgent_batch_that_is_late_together_reaches_the_fallback)
 {
     page.lane = WP__LANE__URGENT;
     backlog_queue(15);
@@ -1130,7 +1121,7 @@ TEST_WITH(an_urgent_batch_that_is_late_together_reaches_the_fallback, set_up_at_
     assert_int_equal(queued("sue", WP__LANE__URGENT), 15);
 }
 
-TEST_WITH(a_backlog_that_would_bury_the_fallback_is_counted, set_up_at_level_5, machine_tear_down)
+TEST(a_backlog_that_would_bury_the_fallback_is_counted)
 {
     f.limits.mailbox_messages_max = 1000;
     fixture_restart(&f);
@@ -1142,18 +1133,7 @@ TEST_WITH(a_backlog_that_would_bury_the_fallback_is_counted, set_up_at_level_5, 
     assert_non_null(strstr(flood_text(), "20 pages from lab"));
 }
 
-TEST_WITH(new_pages_are_still_a_flood_at_level_5, set_up_at_level_5, machine_tear_down)
-{
-    for (int i = 0; i < 50; i++) {
-        assert_int_equal(send_to("nobody"), WP_E_UNKNOWN_RECIPIENT);
-    }
-    pass(0);
-    pass(5000);
-    assert_int_equal(queued("sue", WP__LANE__ROUTINE), 10);
-    assert_non_null(strstr(flood_text(), "40 pages from lab"));
-}
-
-TEST_WITH(a_backlog_leaves_room_for_a_new_page, set_up_at_level_5, machine_tear_down)
+TEST(a_backlog_leaves_room_for_a_new_page)
 {
     backlog_queue(50);
     assert_int_equal(APPLY(deactivate, "bob"), WP_OK);
@@ -1209,11 +1189,14 @@ TEST(a_load_test_wakes_no_real_person)
     assert_true(queued("sue", page.lane) + queued("desk", page.lane) == 0);
 }
 
-TEST_WITH(an_upgrade_finds_the_fallback, set_up_at_level_3, machine_tear_down)
+/* Stored data: level 3 has kept the fallback only as an alias. */
+TEST_WITH(an_upgrade_finds_the_fallback, NULL, machine_tear_down)
 {
+    fixture_init_old_level(&f, 3);
+    ward_start();
     assert_int_equal(send_to("nia"), WP_E_NO_DEVICE);
     assert_string_equal(after(0), "");
-    assert_int_equal(APPLY(level, 4), WP_OK);
+    fixture_upgrade(&f);
     assert_int_equal(send_to("nia"), WP_E_NO_DEVICE);
     assert_string_equal(after(0), "COVERED sue");
     fallback_set("");

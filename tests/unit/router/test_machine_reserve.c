@@ -1,4 +1,4 @@
-/* A full mailbox keeps room for STAT messages from feature level 2. */
+/* A full mailbox keeps room for STAT messages. */
 #include <stdint.h>
 
 #include "base/error.h"
@@ -21,14 +21,6 @@ static unsigned fill(struct fixture *f, struct sender *sender, Wp__Lane lane, si
     }
 }
 
-static void upgrade(struct fixture *f)
-{
-    fixture_begin(f);
-    fixture_level(f, 2);
-    fixture_apply(f);
-    fixture_restart(f);
-}
-
 TEST(a_mailbox_full_of_photos_takes_stat_messages)
 {
     struct fixture f;
@@ -39,9 +31,6 @@ TEST(a_mailbox_full_of_photos_takes_stat_messages)
     fixture_user(&f, "bob", 1);
     assert_int_equal(fill(&f, &ann, WP__LANE__ROUTINE, PHOTO_SIZE), 25);
     fill(&f, &ann, WP__LANE__ROUTINE, TEXT_SIZE);
-    assert_int_equal(fill(&f, &ann, WP__LANE__STAT, TEXT_SIZE), 0);
-
-    upgrade(&f);
     assert_int_equal(fill(&f, &ann, WP__LANE__URGENT, TEXT_SIZE), 0);
     assert_int_equal(fill(&f, &ann, WP__LANE__STAT, PHOTO_SIZE), 3);
     assert_in_range(fill(&f, &ann, WP__LANE__STAT, TEXT_SIZE), 1000, (2u << 20) / TEXT_SIZE);
@@ -56,7 +45,6 @@ TEST(stat_messages_may_exceed_the_count_by_a_quarter)
     f.limits.mailbox_messages_max = 10;
     fixture_restart(&f);
     fixture_user(&f, "bob", 1);
-    upgrade(&f);
     assert_int_equal(fill(&f, &ann, WP__LANE__ROUTINE, TEXT_SIZE), 10);
     assert_int_equal(fill(&f, &ann, WP__LANE__STAT, TEXT_SIZE), 3);
     fixture_fini(&f);

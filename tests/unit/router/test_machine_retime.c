@@ -19,13 +19,13 @@ static int set_up(void **state)
 {
     (void)state;
     fixture_init(&f);
-    paging_start(4);
+    paging_start();
     fixture_user(&f, "lab", 1);
     fixture_user(&f, "bob", 1);
     lab = (struct sender){"lab", "d1", 1, 0};
     fixture_attach_now(&f, "lab", "d1");
-    phone_subscribe("lab", true);
-    phone_subscribe("bob", true);
+    phone_subscribe("lab");
+    phone_subscribe("bob");
     f.time_ms += HOUR_MS;
     return 0;
 }
@@ -248,7 +248,7 @@ static uint64_t step_ms_of(unsigned kind)
 TEST(test_an_open_page_from_before_the_wrong_time_keeps_its_times)
 {
     fixture_user(&f, "cem", 1);
-    phone_subscribe("cem", true);
+    phone_subscribe("cem");
     cover_set("bob", "cem");
     uint64_t sent_ms = ++f.time_ms;
     stat_send();
@@ -285,7 +285,7 @@ static void cems_shift_run_out(void)
     uint64_t begins_ms = f.time_ms + UINT64_C(2) * HOUR_MS;
     assert_int_equal(APPLY(user_add, "cem"), WP_OK);
     assert_int_equal(fixture_enrol_now(&f, "cem", "phone", 1)->error, WP_OK);
-    phone_subscribe("cem", true);
+    phone_subscribe("cem");
     role_change(WP__COMMAND_ROLE__ACTION__ADD, "", 0, 0);
     role_change(WP__COMMAND_ROLE__ACTION__SHIFTS, "cem", begins_ms, begins_ms + HOUR_MS);
     assert_string_equal(holder_after(UINT64_C(2) * HOUR_MS), "cem");

@@ -219,7 +219,6 @@ static int set_up(void **state)
     f.limits.mailbox_messages_max = 1000;
     f.limits.mailbox_bytes_max = 1U << 30;
     fixture_restart(&f);
-    assert_int_equal(APPLY(level, 4), WP_OK);
     assert_int_equal(APPLY(user_add, "nia"), WP_OK);
     fixture_user(&f, "lab", 1);
     for (const char *const *name = NAMES("ann", "bob", "cem", "desk"); *name; name++) {
@@ -271,8 +270,6 @@ static unsigned failed_calls_count(const char *person, const char *cause)
 
 TEST(refused_calls_outlast_a_short_outage)
 {
-    assert_int_equal(failed_calls_count("bob", "status-503"), 2);
-    assert_int_equal(APPLY(level, 5), WP_OK);
     assert_int_equal(failed_calls_count("cem", "status-503"), 6);
     assert_int_equal(failed_calls_count("desk", "timeout"), 2);
 }
@@ -538,10 +535,9 @@ TEST(without_a_device_a_call_counts_only_for_the_senders_it_announces)
     assert_string_equal(due_after(HOUR_MS), "");
 }
 
-/* At feature level 5, Bob has a STAT from each of so many senders, and the newest from Ann. */
+/* Bob has a STAT from each of so many senders, and the newest from Ann. */
 static void storm_start(unsigned others)
 {
-    assert_int_equal(APPLY(level, 5), WP_OK);
     for (unsigned i = 1; i <= others; i++) {
         char sender[16];
         snprintf(sender, sizeof sender, "s%u", i);
@@ -618,13 +614,6 @@ TEST(a_numeric_pager_gets_a_text_for_each_sender)
     storm_start(4);
     assert_int_equal(storm_ring(WP_RING(TEXT_ACCEPTED), 1), 5);
     assert_string_equal(heard(), "text-accepted bob");
-}
-
-TEST(below_level_5_a_call_counts_for_its_whole_claim)
-{
-    assert_int_equal(stat_from("s1", "bob", "bob"), WP_OK);
-    stat_to("bob");
-    assert_int_equal(storm_ring(WP_RING(RING_CONFIRMED), 1), 1);
 }
 
 TEST(a_text_is_sent_once_whatever_becomes_of_the_call)

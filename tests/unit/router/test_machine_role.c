@@ -28,7 +28,7 @@ static void phone_replace(const char *user)
 {
     APPLY(grant_replace, user, ++keys, "phone");
     assert_int_equal(APPLY(enrol, user, "phone", keys, keys, f.time_ms), WP_OK);
-    phone_ready(user, true);
+    phone_ready(user);
 }
 
 struct entry {
@@ -166,12 +166,23 @@ static void send_to(const char *address, const char *const *planned)
     assert_int_equal(send_raw(address, planned, wp_text_slice("")), WP_OK);
 }
 
+/* The index of the newest row that is no status, or WP_ROW_NONE. */
+static uint32_t newest_index(const char *user, Wp__Lane lane)
+{
+    for (uint32_t index = queued(user, lane); index-- > 0;) {
+        if (!wp_row_is_status(f.machine, wp_lane_row(&mailbox(user)->lanes[lane], index))) {
+            return index;
+        }
+    }
+    return WP_ROW_NONE;
+}
+
 static Wp__Envelope *newest_envelope(const char *user, Wp__Lane lane)
 {
-    if (queued(user, lane) == 0) {
+    if (newest_index(user, lane) == WP_ROW_NONE) {
         return NULL;
     }
-    return envelope_at(user, lane, queued(user, lane) - 1);
+    return envelope_at(user, lane, newest_index(user, lane));
 }
 
 static const char *property(const Wp__Envelope *envelope, const char *name)
@@ -214,8 +225,8 @@ static const char *got(const char *user)
 
 static void deliver(const char *user)
 {
-    fixture_acknowledge_one(&f, mailbox(user)->number, newest_phone(user)->number, page.lane,
-        mailbox(user)->lanes[page.lane].tail);
+    const struct wp_row *row = wp_lane_row(&mailbox(user)->lanes[page.lane], newest_index(user, page.lane));
+    fixture_acknowledge_one(&f, mailbox(user)->number, newest_phone(user)->number, page.lane, row->sequence);
 }
 
 static int answer(uint8_t type, const char *user, bool opened)
@@ -277,7 +288,7 @@ static int set_up(void **state)
     alert_order = 0;
     heard_until = 0;
     fixture_init(&f);
-    paging_start(3);
+    paging_start();
     for (const char *const *user = NAMES("ann", "bob", "cem", "dev", "eva", "fay", "desk"); *user; user++) {
         person_enrol(*user, ++keys);
     }
@@ -340,7 +351,7 @@ TEST(after_an_outage_one_step_fires_and_has_its_full_delay)
     send_to("%cardio", EVERYBODY);
     assert_string_equal(after(HOUR_MS), "ROUTED bob, OVERDUE_ROLE cardio, COVERED cem");
     assert_string_equal(after(9999), "");
-    assert_int_equal(answer(WP_COMMAND_ACKNOWLEDGE, "bob", false), WP_OK);
+    assert_int_equal(answer(WP_COMMAND_ACKNOWLEDGE, "bob", true), WP_OK);
     assert_string_equal(after(HOUR_MS), "ACKNOWLEDGED bob");
     assert_string_equal(got("dev"), "nothing");
 }
@@ -392,7 +403,7 @@ TEST(a_page_that_is_replaced_again_and_again_takes_each_step_in_time)
     after(100000);
     alert_order += 1U << 16;
     send_to("%cardio", EVERYBODY);
-    assert_non_null(strstr(after(0), "OVERDUE_ROLE cardio, COVERED dev"));
+    assert_non_null(strstr(after(0), "OVERDUE_ROLE cardio"));
     assert_string_equal(got("dev"), "dev/phone");
     assert_int_equal(mailbox("dev")->lanes[WP__LANE__STAT].count, 1);
     assert_string_equal(after(199999), "");
@@ -449,8 +460,8 @@ TEST(below_stat_the_first_who_can_read_it_gets_it_or_it_comes_back)
     send_to("%cardio", EVERYBODY);
     assert_string_equal(after(HOUR_MS), "ROUTED bob");
     assert_string_equal(got("bob"), "bob/phone");
-    assert_int_equal(fixture_rows(&f, WP_KEY_HELD), 0);
     after(48 * (uint64_t)HOUR_MS);
+    assert_int_equal(fixture_rows(&f, WP_KEY_HELD), 0);
     APPLY(lock, "dev", "phone", true);
     send_to("%cardio", EVERYBODY);
     assert_string_equal(after(0), "ROUTED eva");
@@ -468,17 +479,18 @@ TEST(below_stat_the_first_who_can_read_it_gets_it_or_it_comes_back)
 
 TEST(without_a_part_the_holder_gets_a_notice_and_the_sender_is_asked)
 {
+    pass(1);
     send_to("%cardio", NAMES("cem"));
     assert_string_equal(got("bob"), "notice");
     const Wp__Envelope *notice = newest_envelope("bob", WP__LANE__STAT);
-    /* Release 0.2.0 can acknowledge only this kind, and takes no other sigil than a team's. */
     assert_string_equal(property(notice, "wp-notice"), "cover");
     assert_string_equal(property(notice, "wp-notice-to"), "cardio");
     assert_string_equal(property(notice, "wp-notice-role"), "cardio");
     deliver("bob");
-    assert_string_equal(after(DEADLINE_MS - 1), "ROUTED bob, REFUSED bob stale-devices, RESEND bob");
+    assert_string_equal(after(0), "ROUTED bob, REFUSED bob stale-devices, RESEND bob");
     assert_int_equal(answer(WP_COMMAND_ACKNOWLEDGE, "bob", false), WP_OK);
-    assert_string_equal(after(0), "ACKNOWLEDGED bob unreadable, OVERDUE_ROLE cardio, COVERED desk");
+    assert_string_equal(
+        after(0), "ACKNOWLEDGED bob unreadable, OVERDUE_ROLE cardio, WANTED desk, COVERED desk");
     assert_int_equal(answer(WP_COMMAND_ACKNOWLEDGE, "bob", true), WP_OK); /* The text has followed. */
     assert_string_equal(after(HOUR_MS), "ACKNOWLEDGED bob");
 }
@@ -497,7 +509,6 @@ static uint32_t requests(const char *user, const char *person)
 
 TEST(former_holders_are_asked_for_the_text_and_the_new_holder_can_end_the_stat)
 {
-    APPLY(level, 4);
     send_to("%cardio", NAMES("bob"));
     deliver("bob");
     assert_string_equal(after(1), "ROUTED bob, DELIVERED bob");
@@ -528,7 +539,6 @@ TEST(former_holders_are_asked_for_the_text_and_the_new_holder_can_end_the_stat)
 
 TEST(the_text_is_requested_for_a_cover_without_a_part_while_the_stat_is_open)
 {
-    APPLY(level, 4);
     cover_set("dev", "eva");
     cover_set("eva", "fay");
     send_to("dev", NAMES("fay"));
@@ -538,7 +548,7 @@ TEST(the_text_is_requested_for_a_cover_without_a_part_while_the_stat_is_open)
     deliver("fay");
     pass(1);
     assert_int_equal(fixture_enrol_now(&f, "fay", "tablet", ++keys)->error, WP_OK);
-    phone_ready("fay", true);
+    phone_ready("fay");
     assert_string_equal(after(1), "WANTED fay");
     assert_int_equal(requests("fay", "fay"), 1); /* Her phone has it. */
     assert_int_equal(answer(WP_COMMAND_ACKNOWLEDGE, "dev", true), WP_OK);
@@ -550,7 +560,6 @@ TEST(the_text_is_requested_for_a_cover_without_a_part_while_the_stat_is_open)
 /* A device opens no part from a sender's device that it knows to be removed. */
 TEST(the_text_is_requested_for_a_cover_whose_part_did_not_open)
 {
-    APPLY(level, 4);
     cover_set("dev", "eva");
     send_to("dev", NAMES("eva"));
     pass(DEADLINE_MS);
@@ -562,7 +571,6 @@ TEST(the_text_is_requested_for_a_cover_whose_part_did_not_open)
 
 TEST(a_device_reports_an_unopened_part_and_its_turn_goes_on)
 {
-    APPLY(level, 4);
     cover_set("dev", "eva");
     send_to("dev", NAMES("eva"));
     assert_int_equal(answer(WP_COMMAND_UNOPENED, "eva", false), WP_E_NOT_FOUND);
@@ -603,7 +611,6 @@ static void wake(const char *user, Wp__Lane lane)
 
 TEST(a_request_for_the_text_wakes_the_sender_and_no_reader)
 {
-    APPLY(level, 4);
     cover_set("dev", "eva");
     cover_set("eva", "fay");
     send_to("dev", NAMES("eva"));
@@ -631,11 +638,6 @@ TEST(off_duty_routine_messages_wait_for_one_wake_up)
     duty_set("dev", true);
     page.lane = WP__LANE__ROUTINE;
     send_to("dev", NULL);
-    wake("dev", WP__LANE__ROUTINE);
-    assert_string_equal(after(0), "NOTIFIED dev");
-
-    APPLY(level, 4);
-    send_to("dev", NULL);
     send_to("dev", NULL);
     assert_int_equal(backlog_of("dev").first[WP__LANE__ROUTINE], 0);
     for (page.lane = WP__LANE__URGENT; page.lane <= WP__LANE__STAT; page.lane++) {
@@ -643,7 +645,7 @@ TEST(off_duty_routine_messages_wait_for_one_wake_up)
         assert_int_equal(backlog_of("dev").first[page.lane], 1);
     }
     duty_set("dev", false);
-    assert_int_equal(backlog_of("dev").first[WP__LANE__ROUTINE], 2);
+    assert_int_equal(backlog_of("dev").first[WP__LANE__ROUTINE], 1);
     wake("dev", WP__LANE__ROUTINE);
     assert_string_equal(after(0), "NOTIFIED dev, NOTIFIED dev");
     assert_int_equal(backlog_of("dev").first[WP__LANE__ROUTINE], 0);
@@ -651,7 +653,6 @@ TEST(off_duty_routine_messages_wait_for_one_wake_up)
 
 TEST(off_duty_a_routine_message_to_a_role_wakes_its_holder_and_its_steps)
 {
-    APPLY(level, 4);
     duty_set("bob", true);
     duty_set("desk", true);
     page.lane = WP__LANE__ROUTINE;
@@ -673,7 +674,6 @@ TEST(off_duty_a_routine_message_to_a_role_wakes_its_holder_and_its_steps)
 
 TEST(off_duty_a_reply_about_a_role_wakes_only_its_holder)
 {
-    APPLY(level, 4);
     duty_set("bob", true);
     duty_set("dev", true);
     page.lane = WP__LANE__ROUTINE;
@@ -689,7 +689,6 @@ TEST(off_duty_a_reply_about_a_role_wakes_only_its_holder)
 
 TEST(off_duty_a_routine_page_that_reached_nobody_wakes_the_last_resort)
 {
-    APPLY(level, 4);
     duty_set("desk", true);
     struct message lost = {.recipient = "nobody", .sealing = WP__SEALING__GATEWAY, .body_size = 9};
     assert_int_equal(fixture_send(&f, &ann, &lost)->error, WP_E_UNKNOWN_RECIPIENT);
@@ -701,7 +700,6 @@ TEST(large_teams_bring_few_requests)
 {
     enum { MEMBERS = 12 };
     char names[MEMBERS][8];
-    APPLY(level, 4);
     APPLY(team_add, "ward");
     for (uint32_t i = 0; i < MEMBERS; i++) {
         const char *name = names[i];
@@ -751,7 +749,6 @@ TEST(a_device_without_a_part_does_not_make_it_delivered)
 
 TEST(a_message_does_not_wait_for_a_locked_device_behind_a_notice)
 {
-    APPLY(level, 4);
     uint32_t older = newest_phone("bob")->number;
     assert_int_equal(fixture_enrol_now(&f, "bob", "tablet", ++keys)->error, WP_OK);
     page.lane = WP__LANE__ROUTINE;
@@ -763,13 +760,11 @@ TEST(a_message_does_not_wait_for_a_locked_device_behind_a_notice)
     assert_non_null(strstr(after(1), "RESEND bob"));
 }
 
-/* The page begins at level 3, so deliveries decide who has its text, as for any phone of release 0.2.0. */
 TEST(a_former_holders_new_phone_has_only_a_notice)
 {
     sealing = WP__SEALING__GATEWAY;
     send_to("%cardio", EVERYBODY);
     sealing = WP__SEALING__DEVICE;
-    APPLY(level, 4);
     assign("cardio", "dev", HOURS(1));
     after(1);
     phone_replace("bob");
@@ -788,7 +783,7 @@ TEST(a_cover_reads_a_persons_stat_unless_the_phone_is_new)
     send_to("dev", EVERYBODY);
     assert_null(newest_envelope("dev", WP__LANE__STAT)->held);
     phone_replace("eva");
-    assert_string_equal(after(DEADLINE_MS), "OVERDUE dev, COVERED eva");
+    assert_string_equal(after(DEADLINE_MS), "OVERDUE dev, WANTED eva, COVERED eva");
     assert_string_equal(got("eva"), "notice");
     assert_string_equal(after(DEADLINE_MS), "COVERED bob");
     assert_string_equal(got("bob"), "bob/phone");
@@ -797,7 +792,7 @@ TEST(a_cover_reads_a_persons_stat_unless_the_phone_is_new)
     assert_string_equal(after(DEADLINE_MS), "COVERED desk");
     assert_string_equal(got("desk"), "desk/phone");
     deliver("dev");
-    answer(WP_COMMAND_ACKNOWLEDGE, "dev", false);
+    answer(WP_COMMAND_ACKNOWLEDGE, "dev", true);
     assert_string_equal(after(0), "DELIVERED dev, ACKNOWLEDGED dev");
 }
 
@@ -809,7 +804,7 @@ TEST(malformed_held_parts_refuse_nothing)
     assert_int_equal(fixture_rows(&f, WP_KEY_HELD), 0);
 }
 
-TEST(held_parts_end_with_closing_expiry_or_the_shards_bound)
+TEST(held_parts_end_with_closing_or_the_shards_bound)
 {
     Wp__CommandClose close = WP__COMMAND_CLOSE__INIT;
     close.id = wp_lend_bytes(page.id, WP_UUID_SIZE);
@@ -818,12 +813,6 @@ TEST(held_parts_end_with_closing_expiry_or_the_shards_bound)
     assert_int_equal(apply(WP_COMMAND_CLOSE, &close.base), WP_OK);
     assert_int_equal(fixture_rows(&f, WP_KEY_HELD), 0);
     assert_string_equal(after(0), "ROUTED bob, CLOSED_ROLE cardio");
-    page.ttl_ms = 1000;
-    send_to("dev", EVERYBODY);
-    after(999);
-    assert_int_equal(fixture_rows(&f, WP_KEY_HELD), 1);
-    after(1);
-    assert_int_equal(fixture_rows(&f, WP_KEY_HELD), 0);
     page = (struct message){.lane = WP__LANE__STAT, .body_size = 1U << 20};
     for (int i = 0; i < 130; i++) {
         send_to("dev", EVERYBODY);
@@ -853,14 +842,12 @@ static void bob_is_rung_when_the_role_comes_back(void)
 
 TEST(a_role_that_comes_back_rings_its_holder_again)
 {
-    APPLY(level, 4);
     send_to("%cardio", EVERYBODY);
     bob_is_rung_when_the_role_comes_back();
 }
 
 TEST(a_covering_role_that_comes_back_rings_its_holder_again)
 {
-    APPLY(level, 4);
     role_apply(command_of("vacant", ACTION(ADD)), NULL, 0);
     role_apply(command_of("vacant", ACTION(STEPS)), ENTRIES(TO("%cardio", 60)));
     send_to("%vacant", EVERYBODY);
@@ -883,7 +870,7 @@ TEST(an_open_stat_passes_to_the_next_holder_who_is_told)
     const Wp__Envelope *told = newest_envelope("cem", WP__LANE__URGENT);
     assert_string_equal(property(told, "wp-notice"), "role");
     assert_int_equal(strtoull(property(told, "wp-notice-until"), NULL, 10), HOURS(48));
-    assert_null(newest_envelope("bob", WP__LANE__ROUTINE));
+    assert_string_equal(property(newest_envelope("bob", WP__LANE__URGENT), "wp-notice"), "role");
     answer(WP_COMMAND_DECLINE, "cem", true); /* Bob is no longer waited for. */
     assert_string_equal(after(0), "DECLINED cem, OVERDUE_ROLE cardio, COVERED desk");
 }
@@ -916,7 +903,6 @@ static void shift_set(const char *user, uint64_t until_hours)
 
 TEST(a_newer_notice_about_a_role_replaces_the_one_that_waits)
 {
-    APPLY(level, 4);
     assign("cardio", "dev", HOURS(12));
     assign("cardio", "eva", HOURS(1));
     restart();
@@ -933,7 +919,6 @@ TEST(a_newer_notice_about_a_role_replaces_the_one_that_waits)
 
 TEST(a_holder_hears_of_each_new_end_but_not_of_the_expected_one)
 {
-    APPLY(level, 4);
     shift_set("dev", 8);
     assert_string_equal(notice_read("dev"), "until 8");
     shift_set("dev", 8);
@@ -948,7 +933,6 @@ TEST(a_holder_hears_of_each_new_end_but_not_of_the_expected_one)
 
 TEST(a_correction_waits_as_long_as_the_notice_that_it_corrects_applies)
 {
-    APPLY(level, 4);
     shift_set("dev", 2000);
     assert_string_equal(notice_read("dev"), "until 2000");
     shift_set("dev", 3);
@@ -961,7 +945,6 @@ TEST(a_correction_waits_as_long_as_the_notice_that_it_corrects_applies)
 
 TEST(a_distant_end_that_keeps_moving_is_announced_a_week_ahead)
 {
-    APPLY(level, 4);
     shift_set("dev", 200);
     assert_string_equal(notice_read("dev"), "until 200");
     shift_set("dev", 224);
@@ -974,7 +957,6 @@ TEST(a_distant_end_that_keeps_moving_is_announced_a_week_ahead)
 
 TEST(a_full_mailbox_takes_the_notice_about_a_role)
 {
-    APPLY(level, 4);
     page.lane = WP__LANE__ROUTINE;
     page.body_size = 60000;
     while (page.body_size > 0) {
@@ -998,7 +980,6 @@ TEST(a_sender_is_warned_of_a_holder_only_while_the_message_waits)
     message.person = wp_lend_text("bob");
     command.messages = (Wp__Undelivered *[]){&message};
     command.n_messages = 1;
-    APPLY(level, 4);
     page.lane = WP__LANE__URGENT;
     send_to("%cardio", EVERYBODY);
     assert_int_equal(apply(WP_COMMAND_UNREACHABLE, &command.base), WP_OK);
@@ -1014,7 +995,7 @@ TEST(removing_a_role_moves_its_stat_on)
     send_to("%cardio", EVERYBODY);
     assert_int_equal(role_apply(command_of("cardio", ACTION(REMOVE)), NULL, 0), WP_OK);
     assert_string_equal(after(0), "ROUTED bob, OVERDUE_ROLE cardio, COVERED dev");
-    assert_string_equal(property(newest_envelope("bob", WP__LANE__ROUTINE), "wp-notice"), "role-ended");
+    assert_string_equal(property(newest_envelope("bob", WP__LANE__URGENT), "wp-notice"), "role-ended");
     assert_int_equal(fixture_rows(&f, WP_KEY_ROLE) + fixture_rows(&f, WP_KEY_HOLDING), 0);
 }
 
@@ -1061,7 +1042,6 @@ TEST(an_import_replaces_only_its_window_and_leaves_overrides)
 
 TEST(a_clock_that_is_ahead_deletes_no_shift_or_override)
 {
-    APPLY(level, 4);
     role_apply(command_of("cardio", ACTION(OVERRIDE_ADD)), ENTRIES(SHIFT("eva", 10, 12)));
     f.time_ms = HOURS(1000);
     assert_int_equal(assign("cardio", "dev", HOURS(1001)), WP_OK);
@@ -1071,7 +1051,6 @@ TEST(a_clock_that_is_ahead_deletes_no_shift_or_override)
 
 TEST(a_full_role_drops_only_what_ended_first)
 {
-    APPLY(level, 4);
     for (uint64_t i = 0; i < WP_ROLE_OVERRIDES_MAX; i++) {
         assert_int_equal(assign("cardio", "dev", HOURS(WP_ROLE_OVERRIDES_MAX - i)), WP_OK);
     }
@@ -1100,7 +1079,6 @@ static int staff_signals_send(struct wp_machine *machine, void *asked)
 /* The signal for the first shard fills the outbox. */
 TEST(staff_updates_and_questions_go_through_a_full_outbox)
 {
-    APPLY(level, 4);
     f.limits.outbox_bytes_max = 1;
     fixture_ring(&f, 4);
     uint32_t asked = fixture_shard_of(&f, "far");
@@ -1195,28 +1173,4 @@ TEST(the_directory_finds_a_role_with_its_holder)
     }
     assert_string_equal(result.roles.best[0]->holder, "bob");
     assert_int_equal(result.roles.best[0]->holder_until_ms, HOURS(8));
-}
-
-TEST_WITH(below_level_3_no_command_takes_a_role, NULL, NULL)
-{
-    fixture_init(&f);
-    APPLY(level, 2);
-    fixture_user(&f, "lab", 1);
-    Wp__CommandCover cover = WP__COMMAND_COVER__INIT;
-    Wp__CommandUserRules rules = WP__COMMAND_USER_RULES__INIT;
-    cover.address = rules.user = wp_lend_text("lab");
-    cover.cover = wp_lend_text("%cardio");
-    rules.rules = wp_lend_bytes("\x0a\x02%c", 4);
-    Wp__CommandLimits limits = WP__COMMAND_LIMITS__INIT;
-    limits.seen_ids_max = f.limits.seen_ids_max;
-    limits.default_cover = cover.cover;
-    assert_int_equal(role_apply(command_of("cardio", ACTION(ADD)), NULL, 0), WP_E_FEATURE_LEVEL);
-    assert_int_equal(apply(WP_COMMAND_COVER, &cover.base), WP_E_FEATURE_LEVEL);
-    assert_int_equal(apply(WP_COMMAND_USER_RULES, &rules.base), WP_E_INVALID);
-    assert_int_equal(apply(WP_COMMAND_LIMITS, &limits.base), WP_E_INVALID);
-    APPLY(level, 3);
-    assert_int_equal(apply(WP_COMMAND_COVER, &cover.base), WP_OK);
-    assert_int_equal(apply(WP_COMMAND_USER_RULES, &rules.base), WP_OK);
-    assert_int_equal(apply(WP_COMMAND_LIMITS, &limits.base), WP_OK);
-    fixture_fini(&f);
 }

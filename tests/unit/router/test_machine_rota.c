@@ -1,4 +1,4 @@
-/* From feature level 6, history waits while its owner is away. Bob has only shared phones, and works with Cem
+/* History waits while its owner is away. Bob has only shared phones, and works with Cem
  * in #ward. The last tests play a year of his rota, and measure every table. */
 #include "proto/page/codec.h"
 #include "router/page/decision.h"
@@ -10,17 +10,16 @@
 
 #define WEEK_MS (UINT64_C(7) * DAY_MS)
 #define OVERRIDE_SIZE_MAX UINT64_C(200) /* In memory. */
-#define SENDS_ACTS "\n\004\060\001\070\001"
 
 static void acts_enable(const char *user)
 {
     const struct wp_device *phone = newest_phone(user);
-    assert_int_equal(APPLY(prekeys_put, user, phone->name, phone->number, SENDS_ACTS, 1, 20), WP_OK);
+    assert_int_equal(APPLY(prekeys_put, user, phone->name, phone->number, PREKEY_CURRENT, 1, 20), WP_OK);
 }
 
-static void ward_start(uint32_t level)
+static void ward_start(void)
 {
-    people_start(level);
+    people_start();
     policy_set(HISTORY_MS / HOUR_MS, SHIFT_MS / HOUR_MS);
     assert_int_equal(key_publish("bob"), WP_OK);
     phone_remove();
@@ -35,7 +34,8 @@ static void ward_start(uint32_t level)
 static int set_up(void **state)
 {
     (void)state;
-    ward_start(6);
+    fixture_init(&f);
+    ward_start();
     return 0;
 }
 
@@ -46,7 +46,7 @@ static void phone_take(const char *name)
     struct link link = {.is_shift = true, .is_self_service = true};
     assert_int_equal(link_add(&link), WP_OK);
     assert_int_equal(link_use(&link, name), WP_OK);
-    phone_subscribe("bob", true);
+    phone_subscribe("bob");
 }
 
 static void sign_in(const char *name)
@@ -258,22 +258,25 @@ TEST(a_quiet_message_that_expires_stays_with_the_history)
         ann_hears(), "PRESENCE PRESENCE"); /* He has signed in and out; nothing is delivered. */
 }
 
+/* Stored data: the absence began at level 5. */
 TEST(an_upgrade_keeps_what_level_5_has_promised_and_stops_the_clock)
 {
     machine_tear_down(NULL);
-    ward_start(5);
+    fixture_init_old_level(&f, 5);
+    ward_start();
     shift_with("unread");
     wait_for(HISTORY_MS + DAY_MS);
-    assert_int_equal(APPLY(level, 6), WP_OK);
+    fixture_upgrade(&f);
     assert_string_equal(history(), "unread");
 
     machine_tear_down(NULL);
-    ward_start(5);
+    fixture_init_old_level(&f, 5);
+    ward_start();
     sign_in("shared");
     struct sender bob = attached("bob", "shared");
     SEND("own", .from = &bob, .is_quiet = true);
     sign_out("shared");
-    assert_int_equal(APPLY(level, 6), WP_OK);
+    fixture_upgrade(&f);
     wait_for(HOUR_MS);
     wait_for(WEEK_MS);
     assert_string_equal(history(), "own");

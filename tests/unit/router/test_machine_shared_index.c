@@ -13,7 +13,14 @@ static const char *members[MEMBERS_MAX];
 static struct sender lab;
 static struct message message;
 
-TEST_FIXTURE(NULL, restart_and_tear_down);
+static int set_up(void **state)
+{
+    (void)state;
+    fixture_init(&f);
+    return 0;
+}
+
+TEST_FIXTURE(set_up, restart_and_tear_down);
 
 /* A name with this prefix, on the fixture's shard or on another one. */
 static void name_find(const char *prefix, unsigned number, bool is_local, char name[16])
@@ -26,13 +33,12 @@ static void name_find(const char *prefix, unsigned number, bool is_local, char n
     }
 }
 
-static void team_start(uint32_t level, uint32_t count, bool sender_is_local)
+static void team_start(uint32_t count, bool sender_is_local)
 {
     static char sender[16], team[16];
-    fixture_init(&f);
     f.limits.mailbox_messages_max = 100;
     fixture_ring(&f, 4);
-    paging_start(level);
+    paging_start();
     for (uint32_t i = 0; i < count; i++) {
         name_find("m", i, true, names[i]);
         members[i] = names[i];
@@ -43,7 +49,7 @@ static void team_start(uint32_t level, uint32_t count, bool sender_is_local)
     if (sender_is_local) {
         fixture_user(&f, sender, 1);
         fixture_attach_now(&f, sender, "d1");
-        phone_subscribe(sender, true);
+        phone_subscribe(sender);
     }
     assert_int_equal(APPLY(team_add, team), WP_OK);
     assert_int_equal(APPLY(team_open, team, true), WP_OK);
@@ -52,9 +58,9 @@ static void team_start(uint32_t level, uint32_t count, bool sender_is_local)
 }
 
 /* The members are integrations with this many devices each. */
-static void plain_team_start(uint32_t level, uint32_t count, uint32_t devices, bool sender_is_local)
+static void plain_team_start(uint32_t count, uint32_t devices, bool sender_is_local)
 {
-    team_start(level, count, sender_is_local);
+    team_start(count, sender_is_local);
     for (uint32_t i = 0; i < count; i++) {
         fixture_user(&f, members[i], devices);
     }
@@ -91,7 +97,7 @@ static void assert_records(uint64_t shared, uint64_t own)
 
 TEST(one_record_lists_the_members_until_the_last_has_the_message)
 {
-    plain_team_start(4, 40, 1, false);
+    plain_team_start(40, 1, false);
     team_send();
     assert_records(1, 0);
     members_acknowledge(0, 35, 1, 1);
@@ -107,14 +113,14 @@ TEST(one_record_lists_the_members_until_the_last_has_the_message)
 
 TEST(a_record_has_between_four_and_256_rows)
 {
-    plain_team_start(4, 259, 1, false);
+    plain_team_start(259, 1, false);
     team_send();
     assert_records(1, 3);
 }
 
 TEST(a_row_that_changes_gets_its_own_record)
 {
-    plain_team_start(4, 5, 2, false);
+    plain_team_start(5, 2, false);
     team_send();
     members_acknowledge(0, 2, 1, 1);
     assert_records(1, 2);
@@ -126,7 +132,7 @@ TEST(a_row_that_changes_gets_its_own_record)
 
 TEST(a_lane_is_loaded_in_order_from_both_kinds_of_record)
 {
-    plain_team_start(4, 5, 1, false);
+    plain_team_start(5, 1, false);
     team_send();
     fixture_fill(&f, &lab, members[2], WP__LANE__ROUTINE, 1);
     team_send();
@@ -136,12 +142,14 @@ TEST(a_lane_is_loaded_in_order_from_both_kinds_of_record)
     assert_string_equal(pending(2, 1), "1,2,3");
 }
 
-TEST(nothing_is_shared_below_level_4)
+/* Stored data: below level 4, each row has its own record. */
+TEST_WITH(shared_records_are_stored_beside_the_earlier_ones, NULL, restart_and_tear_down)
 {
-    plain_team_start(3, 10, 1, true);
+    fixture_init_old_level(&f, 3);
+    plain_team_start(10, 1, true);
     team_send();
     assert_records(0, 10);
-    assert_int_equal(APPLY(level, 4), WP_OK);
+    fixture_upgrade(&f);
     team_send();
     assert_records(1, 10);
     members_acknowledge(0, 10, 1, 2);
@@ -151,7 +159,7 @@ TEST(nothing_is_shared_below_level_4)
 /* Each member acknowledges both messages, so their deliveries alternate within the entry. */
 TEST(the_senders_shard_stores_one_record_of_receipts_for_each_message)
 {
-    plain_team_start(4, 10, 1, true);
+    plain_team_start(10, 1, true);
     team_send();
     team_send();
     members_acknowledge(0, 10, 1, 2);
@@ -179,7 +187,7 @@ static const Wp__OutboxItem *first_item(uint32_t expected_receipts)
 
 TEST(one_receipt_carries_the_members_to_another_shard)
 {
-    plain_team_start(4, 10, 1, false);
+    plain_team_start(10, 1, false);
     team_send();
     members_acknowledge(0, 10, 1, 1);
     const Wp__OutboxItem *item = first_item(10);
@@ -190,17 +198,11 @@ TEST(one_receipt_carries_the_members_to_another_shard)
     assert_string_equal(item->receipts_4->receipts[0]->others[8], members[9]);
 }
 
-TEST(a_shard_at_level_3_sends_each_receipt_singly)
+/* An old log can hold the receipt before this shard's LEVEL. */
+TEST_WITH(a_shard_at_level_3_waits_for_a_receipt_that_lists_members, NULL, restart_and_tear_down)
 {
-    plain_team_start(3, 10, 1, false);
-    team_send();
-    members_acknowledge(0, 10, 1, 1);
-    assert_int_equal(first_item(10)->receipts->n_receipts, 10);
-}
-
-TEST(a_shard_at_level_3_waits_for_a_receipt_that_lists_members)
-{
-    plain_team_start(3, 2, 1, true);
+    fixture_init_old_level(&f, 3);
+    plain_team_start(2, 1, true);
     uint8_t packed[256];
     uint64_t heard_until = 0;
     char *other = wp_lend_text("bob");
@@ -223,7 +225,7 @@ TEST(a_shard_at_level_3_waits_for_a_receipt_that_lists_members)
     const struct wp_slice bytes = wp_slice(packed, wp__outbox_item__pack(&item, packed));
     assert_int_equal(APPLY(transfer, 1, 1, &bytes, 1), WP_OK);
     assert_int_equal(wp_machine_taken(f.machine, 1), 0);
-    assert_int_equal(APPLY(level, 4), WP_OK);
+    fixture_upgrade(&f);
     assert_int_equal(APPLY(transfer, 1, 1, &bytes, 1), WP_OK);
     assert_string_equal(receipts_take(lab.user, &heard_until), "DELIVERED ann, DELIVERED bob");
 }
@@ -234,7 +236,7 @@ static void team_page_send(uint32_t locked)
 {
     static char devices[PERSONS][32];
     uint8_t packed[512];
-    team_start(4, PERSONS, true);
+    team_start(PERSONS, true);
     for (uint32_t i = 0; i < PERSONS; i++) {
         assert_int_equal(APPLY(user_add, members[i]), WP_OK);
         assert_int_equal(fixture_enrol_now(&f, members[i], "phone", (uint8_t)(i + 1))->error, WP_OK);

@@ -60,11 +60,6 @@ static int extend(const char *name)
     return extend_with(name, &link);
 }
 
-static void level_6_begin(void)
-{
-    assert_int_equal(APPLY(level, 6), WP_OK);
-}
-
 static int self_service(void)
 {
     restart();
@@ -135,13 +130,13 @@ TEST(the_next_shift_finds_its_history_and_what_has_waited)
     SEND("unread");
     ann_hears();
     assert_int_equal(sign_out(first), WP_OK);
-    assert_string_equal(ann_hears(), "QUEUED:locked");
+    assert_string_equal(ann_hears(), "QUEUED:locked PRESENCE");
     SEND("between");
     wait_for(SHIFT_MS);
     ann_hears();
     sign_in("shift");
     assert_string_equal(taken("shift"), "read unread between");
-    assert_string_equal(ann_hears(), "QUEUED QUEUED DELIVERED DELIVERED");
+    assert_string_equal(ann_hears(), "PRESENCE QUEUED QUEUED DELIVERED DELIVERED");
 }
 
 static void session_forget(void)
@@ -161,13 +156,13 @@ TEST(what_a_forgotten_session_has_received_outlasts_the_days_off)
     session_forget();
     wait_for(2 * HISTORY_MS);
     sign_in("shift");
-    assert_string_equal(taken("shift"), "unread");
+    assert_string_equal(taken("shift"), "read mark unread");
 }
 
-TEST(what_a_forgotten_session_has_received_goes_after_a_week)
+TEST(what_a_forgotten_session_has_received_goes_a_week_late_at_most)
 {
     session_forget();
-    wait_for(UINT64_C(7) * 24 * HOUR_MS);
+    wait_for(HISTORY_MS + UINT64_C(7) * DAY_MS);
     sign_in("shift");
     assert_string_equal(taken("shift"), "");
 }
@@ -191,13 +186,13 @@ TEST(a_role_whose_holder_has_run_out_passes_a_stat_on_at_once)
     cardio_apply(WP__COMMAND_ROLE__ACTION__ADD, NULL);
     cardio_apply(WP__COMMAND_ROLE__ACTION__OVERRIDE_ADD, "bob");
     SEND("open", .to = "%cardio", .lane = STAT);
-    assert_string_equal(taken("shift"), "notice released");
+    assert_string_equal(taken("shift"), "notice notice released"); /* His role, and his session's end. */
     wait_for(MINUTE_MS);
     assert_null(device("shift"));
-    assert_string_equal(taken_by("desk", "phone"), "notice");
+    assert_int_equal(queued("desk", STAT), 1);
     SEND("later", .to = "%cardio", .lane = STAT);
     wait_for(0);
-    assert_string_equal(taken_by("desk", "phone"), "notice");
+    assert_int_equal(queued("desk", STAT), 2);
 }
 
 TEST(a_late_sign_out_spares_a_newer_device_of_the_same_name)
@@ -210,22 +205,8 @@ TEST(a_late_sign_out_spares_a_newer_device_of_the_same_name)
     assert_int_equal(mailbox("bob")->device_count, 2);
 }
 
-TEST(below_level_6_a_sign_out_ends_one_session_and_nobody_is_warned)
-{
-    sign_in("flat");
-    sign_in("second");
-    taken("flat");
-    assert_int_equal(sign_out_everywhere("second", f.time_ms + 1), WP_OK);
-    wait_for(SHIFT_MS - MINUTE_MS);
-    assert_string_equal(taken("flat"), "");
-    level_6_begin();
-    wait_for(0);
-    assert_string_equal(taken("flat"), "notice");
-}
-
 TEST(a_sign_out_ends_the_sessions_that_began_before_it)
 {
-    level_6_begin();
     sign_in("flat");
     sign_in("extended");
     sign_in("leaving");
@@ -241,7 +222,6 @@ TEST(a_sign_out_ends_the_sessions_that_began_before_it)
 
 TEST(a_locked_device_signs_only_itself_out)
 {
-    level_6_begin();
     sign_in("kept");
     sign_in("stolen");
     assert_int_equal(session_end("stolen", "kept", device("stolen")->enrolled->key_id, true), WP_OK);
@@ -251,7 +231,6 @@ TEST(a_locked_device_signs_only_itself_out)
 
 TEST(ending_a_session_bars_nobody_and_lifts_no_bar)
 {
-    level_6_begin();
     sign_in("flat");
     sign_in("stolen");
     sign_in("third");
@@ -271,7 +250,6 @@ TEST(ending_a_session_bars_nobody_and_lifts_no_bar)
 
 TEST(only_the_named_session_of_another_shift_device_can_be_ended)
 {
-    level_6_begin();
     sign_in("shift");
     uint64_t earlier_id = device("shift")->enrolled->key_id;
     wait_for(SHIFT_MS);
@@ -286,7 +264,6 @@ TEST(only_the_named_session_of_another_shift_device_can_be_ended)
 
 TEST(only_the_ending_device_is_warned_and_no_warning_outlives_it)
 {
-    level_6_begin();
     sign_in("shift");
     taken("shift");
     taken("phone");
@@ -305,7 +282,6 @@ TEST(only_the_ending_device_is_warned_and_no_warning_outlives_it)
 
 TEST(an_extended_device_keeps_what_waits_for_it_and_gets_no_further_secret)
 {
-    level_6_begin();
     phone_remove();
     uint32_t number = sign_in("shift");
     wait_for(SHIFT_MS - MINUTE_MS);
@@ -329,7 +305,6 @@ TEST(an_extended_device_keeps_what_waits_for_it_and_gets_no_further_secret)
 
 TEST(an_extension_needs_an_unused_link_for_a_shift_and_has_a_limit)
 {
-    level_6_begin();
     sign_in("shift");
     sign_in("other");
     struct link personal = {0};
@@ -378,7 +353,6 @@ static uint64_t rows_after_overtime(uint32_t days)
 
 TEST(warnings_and_extensions_let_no_table_grow)
 {
-    level_6_begin();
     phone_remove();
     uint64_t early = rows_after_overtime(60);
     assert_in_range(rows_after_overtime(120), 0, early);
@@ -416,13 +390,14 @@ TEST(the_bar_after_a_theft_outlives_the_device)
     assert_int_equal(self_service(), WP_E_WIPED);
 }
 
-TEST(a_lock_from_before_the_upgrade_bars_too)
+/* Stored data: a lock of level 4 has left no record of a bar. */
+TEST_WITH(a_lock_from_before_the_upgrade_bars_too, NULL, restart_and_tear_down)
 {
-    machine_tear_down(NULL);
-    people_start(4);
+    fixture_init_old_level(&f, 4);
+    people_start();
     assert_int_equal(APPLY(lock, "bob", "phone", true), WP_OK);
     assert_int_equal(fixture_rows(&f, WP_KEY_SIGN_INS), 0);
-    assert_int_equal(APPLY(level, 5), WP_OK);
+    fixture_upgrade(&f);
     assert_int_equal(self_service(), WP_E_WIPED);
     phone_remove();
     assert_int_equal(self_service(), WP_E_WIPED);
@@ -466,7 +441,7 @@ TEST(a_shift_link_needs_the_policy_and_the_current_key)
     assert_int_equal(link_use(&card, "shift"), WP_E_LINK_EXPIRED);
 }
 
-TEST(what_has_waited_through_a_leave_stays_for_the_next_sign_ins_of_that_day)
+TEST(what_has_waited_through_a_leave_stays_for_the_next_sign_in)
 {
     phone_remove();
     SEND("old");
@@ -477,12 +452,8 @@ TEST(what_has_waited_through_a_leave_stays_for_the_next_sign_ins_of_that_day)
     SEND("mark", .from = &bob, .is_quiet = true);
     assert_int_equal(sign_out(first), WP_OK);
     wait_for(DAY_MS - HOUR_MS);
-    uint32_t second = sign_in("shift");
-    assert_string_equal(taken("shift"), "old mark");
-    assert_int_equal(sign_out(second), WP_OK);
-    wait_for(UINT64_C(2) * HOUR_MS);
     sign_in("shift");
-    assert_string_equal(taken("shift"), "mark");
+    assert_string_equal(taken("shift"), "old mark");
 }
 
 TEST(a_sign_in_voids_a_personal_link_that_could_not_read_what_waits)
@@ -568,7 +539,7 @@ TEST(a_year_of_two_shifts_a_day_lets_no_table_grow)
     /* The chain has a bound of its own, WP_AUDIT_RECORDS_MAX. */
     assert_int_equal(late.rows[WP_KEY_AUDIT] - early.rows[WP_KEY_AUDIT], 2 * 2 * (366 - 120));
     assert_in_range(late.bytes, 0, early.bytes + early.bytes / 10);
-    assert_in_range(late.keys, 2, 10);
+    assert_in_range(late.keys, 2, wp_history_period_max_ms(f.machine) / SHIFT_MS + 1);
     assert_int_equal(late.sign_ins, WP_SIGN_INS_MAX);
     assert_in_range(late.grants, 1, 3);
     assert_int_equal(late.tombstones, 1);

@@ -18,9 +18,6 @@ static int set_up(void **state)
     fixture_init(&f);
     f.limits.stat_deadline_s = 120;
     fixture_restart(&f);
-    fixture_begin(&f);
-    fixture_level(&f, 2);
-    fixture_apply(&f);
     fixture_user(&f, "bob", 1);
     fixture_user(&f, "cem", 1);
     cover_set("bob", "cem");
@@ -44,6 +41,7 @@ static int acknowledge(const char *user, const uint8_t *id)
     Wp__CommandAcknowledge command = WP__COMMAND_ACKNOWLEDGE__INIT;
     ask.id = wp_lend_bytes(id, WP_UUID_SIZE);
     ask.sender = wp_lend_text("ann");
+    ask.opened = true;
     command.user = wp_lend_text(user);
     command.device = wp_lend_text("d1");
     command.message = &ask;
@@ -102,11 +100,12 @@ TEST(the_next_holder_of_a_name_inherits_no_cover)
 TEST(traces_are_bounded_in_size_and_age_and_deadlines_stay)
 {
     char name[16];
+    assert_int_equal(fired_after(HOUR_MS) + fired_after(HOUR_MS), 1);
+    assert_int_equal(acknowledge("bob", page.id), WP_OK);
     fixture_ring(&f, 64); /* Each shard then keeps 20,000 records. */
     for (unsigned i = 0; i == 0 || fixture_shard_of(&f, name) != FIXTURE_SHARD; i++) {
         snprintf(name, sizeof name, "user-%u", i);
     }
-    assert_int_equal(fired_after(HOUR_MS) + fired_after(HOUR_MS), 1);
     fixture_user(&f, name, 1);
     page = (struct message){.recipient = name, .lane = WP__LANE__STAT};
     assert_int_equal(fixture_send(&f, &ann, &page)->error, WP_OK);
@@ -119,6 +118,7 @@ TEST(traces_are_bounded_in_size_and_age_and_deadlines_stay)
     }
     assert_in_range(fixture_rows(&f, WP_KEY_TRACE), 19000, 20000);
     assert_int_equal(fired_after(UINT64_C(8) * DAY_MS), 1);
+    assert_int_equal(acknowledge(name, page.id), WP_OK); /* An overdue STAT stays until it is answered. */
     for (int entry = 0; entry < 100 && wp_machine_stat_due(f.machine, f.time_ms); entry++) {
         fired_after(0);
     }

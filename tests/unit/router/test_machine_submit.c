@@ -176,6 +176,11 @@ static void test_default_ttl_and_user_without_device(void **state)
     uint64_t bob = fixture_user(&f, "bob", 0);
     struct sender ann = {.user = "ann", .device = "d1", .epoch = 1};
     struct message message = {.recipient = "bob"};
+    assert_int_equal(fixture_send(&f, &ann, &message)->error, WP_E_NO_DEVICE); /* Bob may be a person. */
+    fixture_begin(&f);
+    fixture_device_add(&f, "bob", "d1");
+    fixture_device_remove(&f, "bob", "d1");
+    fixture_apply(&f);
     const struct wp_result *result = fixture_send(&f, &ann, &message);
     assert_int_equal(result->error, WP_OK);
     assert_int_equal(result->submit.mailbox, bob);

@@ -59,7 +59,6 @@ static int setup(void **state)
     (void)state;
     fixture_init(&f);
     fixture_begin(&f);
-    fixture_level(&f, 3);
     fixture_user_add(&f, "ann");
     fixture_user_add(&f, "bob");
     fixture_apply(&f);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/error.h"
+#include "proto/frame.h"
 #include "proto/load_test.h"
 #include "router/page/codec.h"
 #include "router/page/page.h"
@@ -39,8 +40,10 @@ static const Wp__RecordRole *role_of_load_test(void *context, const char *name)
 
 static void page_begin(const char *address, Wp__Lane lane)
 {
-    const struct wp_page_head head = {
-        .sender = "ann", .address = address, .rules = &wp_page_rules_level_3, .lane = lane};
+    const struct wp_page_head head = {.sender = "ann",
+        .address = address,
+        .rules = wp_page_rules_choose(WP_FEATURE_LEVEL_MAX, true),
+        .lane = lane};
     wp_intern_init(&names);
     wp_page_init(&page, &head, true);
 }
@@ -77,9 +80,11 @@ static void handle(struct wp_page_event event)
     handle_at(1000, event);
 }
 
+/* Stored data: only a page of level 3 can end so. */
 TEST(a_resend_may_follow_a_chain_that_ended_without_an_outcome)
 {
     page_begin("%load-0123456789ab-cardio", WP__LANE__URGENT);
+    page.head.rules = &wp_page_rules_level_3;
     handle((struct wp_page_event){WP_ON_ACCEPTED, .accepted = {NULL, 1000}});
     handle((struct wp_page_event){.kind = WP_ON_REVIEW});
     handle((struct wp_page_event){.kind = WP_ON_TIME});
@@ -95,7 +100,6 @@ TEST(a_resend_may_follow_a_chain_that_ended_without_an_outcome)
 TEST(a_roles_urgent_message_is_reported_and_waits_for_the_holders_shard)
 {
     page_begin("%cardio", WP__LANE__URGENT);
-    page.head.rules = &wp_page_rules_level_4;
     handle((struct wp_page_event){WP_ON_ACCEPTED, .accepted = {NULL, 1000}});
     handle_at(601000, (struct wp_page_event){.kind = WP_ON_TIME});
     assert_int_equal(effects.items[effects.count - 1].kind, WP_DO_RECEIPT);
@@ -109,21 +113,17 @@ TEST(a_roles_urgent_message_is_reported_and_waits_for_the_holders_shard)
 }
 
 /* The member may have a key part as a cover, and live on a shard that has nothing of the page. */
-TEST(the_held_text_travels_to_a_new_member_from_level_4)
+TEST(the_held_text_travels_to_a_new_member)
 {
     const struct wp_page_event joined = {
         WP_ON_TEAM_CHANGED, .team = {.address = "#icu", .people = wp_page_people_one("bob"), .joined = true}};
     page_begin("#icu", WP__LANE__STAT);
     handle(joined);
-    assert_false(effects.items[effects.count - 1].send.with_text);
-
-    page.head.rules = &wp_page_rules_level_4;
-    handle(joined);
     assert_int_equal(effects.items[effects.count - 1].kind, WP_DO_SEND_PEOPLE);
     assert_true(effects.items[effects.count - 1].send.with_text);
 }
 
-/* A team's copy can reach a member's shard after the upgrade to level 5, and its home before. */
+/* Stored data: a team's copy has reached its home at level 4, and a member's shard after the upgrade. */
 TEST(a_home_without_a_list_registers_the_forward_of_a_shard_with_one)
 {
     const struct wp_step owed = {WP_STEP_FORWARD_OWED, .name = "dee", .forwarder = "bob"};

@@ -83,7 +83,7 @@ static struct wp_journal *load(void)
 static void backup_load(void)
 {
     fixture_fini(&restored);
-    fixture_init(&restored);
+    fixture_init_old_level(&restored, WP_FEATURE_LEVEL_MIN); /* The log has the level. */
     for (size_t i = 0; i < backup; i++) {
         restored.entry.size = 0;
         assert_int_equal(wp_buffer_append(&restored.entry, live.log[i]->data, live.log[i]->size), WP_OK);
@@ -139,10 +139,9 @@ static void assert_incomplete(const char *reason)
     assert_int_equal(phone_of("bob"), WP_E_HELD);
 }
 
-static int setup(void **state)
+/* Follows fixture_init(&live). */
+static void staff_add(void)
 {
-    (void)state;
-    fixture_init(&live);
     fixture_init(&restored);
     now_ms = live.time_ms;
     for (uint8_t i = 0; i < 2; i++) {
@@ -153,9 +152,25 @@ static int setup(void **state)
     DO(&live, device_add, "lab", "phone");
     DO(&live, team_add, "icu");
     DO(&live, members_add, "icu", staff, 2);
-    DO(&live, level, 2);
     backup = live.log_count;
+}
+
+static int setup(void **state)
+{
+    (void)state;
+    fixture_init(&live);
+    staff_add();
     return 0;
+}
+
+/* Starts again with the backup of an older release. The cluster is upgraded after it. */
+static void old_backup_make(uint32_t level)
+{
+    fixture_fini(&live);
+    fixture_fini(&restored);
+    fixture_init_old_level(&live, level);
+    staff_add();
+    fixture_upgrade(&live);
 }
 
 static int teardown(void **state)
@@ -253,7 +268,10 @@ TEST(test_the_log_of_a_minority_or_an_old_one_is_incomplete)
 
 TEST(test_lines_of_an_empty_replacement_cluster_prove_nothing)
 {
-    DO(&restored, level, 2);
+    fixture_fini(&restored);
+    fixture_init_old_level(&restored, WP_FEATURE_LEVEL_MIN);
+    restored.time_ms++; /* Its series of lines begins at another time. */
+    fixture_upgrade(&restored);
     collect(&restored, 0);
     restore();
     assert_incomplete("no lines");
@@ -264,7 +282,7 @@ TEST(test_lines_of_an_empty_replacement_cluster_prove_nothing)
 
 TEST(test_a_backup_of_level_1_is_never_covered)
 {
-    backup--;
+    old_backup_make(1);
     DO(&live, lock, "ann", "phone", true);
     collect(&live, 0);
     restore();
@@ -409,7 +427,7 @@ static void fixture_revoke(struct fixture *f, uint64_t before_ms)
 
 TEST(test_a_revocation_is_repeated_with_the_level_that_it_needs)
 {
-    DO(&live, level, 3);
+    old_backup_make(2);
     DO(&live, revoke, 1000);
     DO(&live, revoke, 2000);
     collect(&live, 0);
@@ -423,7 +441,6 @@ TEST(test_a_revocation_is_repeated_with_the_level_that_it_needs)
 /* Bob leaves before the backup, and the help desk locks his phone after it. */
 static void leaver_lock_check(bool collected)
 {
-    DO(&live, level, 3);
     DO(&live, directory, WP__DIRECTORY_ACTION__USER_LINK, "bob", 1);
     DO(&live, directory, WP__DIRECTORY_ACTION__USER_SUSPEND, "bob", 1);
     backup = live.log_count;
@@ -450,7 +467,6 @@ TEST(test_a_leavers_return_unlocks_nothing_without_a_journal)
 TEST(test_leaving_and_returning_does_not_end_a_hold)
 {
     restore();
-    DO(&restored, level, 3);
     DO(&restored, directory, WP__DIRECTORY_ACTION__USER_LINK, "bob", 1);
     DO(&restored, directory, WP__DIRECTORY_ACTION__USER_SUSPEND, "bob", 1);
     DO(&restored, directory, WP__DIRECTORY_ACTION__USER_RESUME, "bob", 1);
@@ -460,7 +476,6 @@ TEST(test_leaving_and_returning_does_not_end_a_hold)
 TEST(test_who_was_removed_from_a_group_does_not_return)
 {
     char id[WP_NAME_SIZE_MAX + 1];
-    DO(&live, level, 3);
     DO(&live, group, "ann", NULL, "bob");
     snprintf(id, sizeof id, "%s", live.applied.results[0].group);
     backup = live.log_count;

@@ -10,6 +10,8 @@
 #define SOURCE FIXTURE_SHARD
 #define DESTINATION 1U
 #define ITEMS 3U
+#define ASKED                                                                                                \
+    1U /* The item with which the team has asked who its member is. The tests count from the next. */
 
 static struct wp_store *survivor;
 
@@ -29,6 +31,20 @@ static void entry_store(uint32_t shard, uint64_t index, struct wp_bytes *data)
     assert_int_equal(wp_sim_sync(survivor, 0), WP_OK);
 }
 
+/* The destination takes the source's item `content` under the number `sequence`. */
+static void take(uint64_t sequence, uint64_t content)
+{
+    uint32_t receipts;
+    struct wp_slice item = wp_machine_outbox_item(f.machine, DESTINATION, ASKED + content, &receipts);
+    assert_true(item.size > 0);
+    fixture_begin(&f);
+    fixture_level(&f, WP_FEATURE_LEVEL_MAX);
+    fixture_transfer(&f, SOURCE, ASKED + sequence, &item, 1);
+    struct wp_bytes *entry = wp_bytes_copy(f.entry.data, f.entry.size);
+    entry_store(DESTINATION, ASKED + sequence, entry);
+    wp_bytes_release(&entry);
+}
+
 /* The source's log ends with team messages for a member on the destination. */
 static int set_up(void **state)
 {
@@ -43,6 +59,10 @@ static int set_up(void **state)
     name_find("bob", DESTINATION, member);
     assert_int_equal(APPLY(team_add, team), WP_OK);
     assert_int_equal(APPLY(members_add, team, members, 2), WP_OK);
+    take(0, 0);
+    fixture_begin(&f);
+    fixture_advance(&f, DESTINATION, ASKED);
+    fixture_apply(&f);
     for (uint32_t i = 0; i < ITEMS; i++) {
         struct message message = {.recipient = team, .to_team = true, .ttl_ms = HOUR_MS};
         assert_int_equal(fixture_send(&f, &ann, &message)->error, WP_OK);
@@ -62,19 +82,6 @@ static int tear_down(void **state)
 }
 
 TEST_FIXTURE(set_up, tear_down);
-
-/* The destination takes the source's item `content` under the number `sequence`. */
-static void take(uint64_t sequence, uint64_t content)
-{
-    uint32_t receipts;
-    struct wp_slice item = wp_machine_outbox_item(f.machine, DESTINATION, content, &receipts);
-    assert_true(item.size > 0);
-    fixture_begin(&f);
-    fixture_transfer(&f, SOURCE, sequence, &item, 1);
-    struct wp_bytes *entry = wp_bytes_copy(f.entry.data, f.entry.size);
-    entry_store(DESTINATION, sequence, entry);
-    wp_bytes_release(&entry);
-}
 
 static int entry_apply(void *machine, const struct wp_log_entry *entry)
 {
@@ -99,7 +106,7 @@ static void trim(uint64_t index)
     wp_machine_destroy(&machine);
     const struct wp_membership alone = {1, {{1, WP_MEMBER_VOTER}}};
     assert_int_equal(wp_group_membership_force(survivor, DESTINATION, &alone), WP_OK);
-    const struct wp_log_write write = {.shard = DESTINATION, .drop_below = index + 1};
+    const struct wp_log_write write = {.shard = DESTINATION, .drop_below = ASKED + index + 1};
     assert_int_equal(wp_log_submit(survivor, &write), WP_OK);
     assert_int_equal(wp_sim_sync(survivor, 0), WP_OK);
 }
@@ -128,7 +135,7 @@ static uint64_t pending_after_recovery(void)
     for (uint64_t i = 0; view.first + i <= view.last; i++) {
         uint32_t receipts;
         assert_true(wp_slice_equal(wp_machine_outbox_item(source, DESTINATION, view.last - i, &receipts),
-            wp_machine_outbox_item(f.machine, DESTINATION, ITEMS - i, &receipts)));
+            wp_machine_outbox_item(f.machine, DESTINATION, ASKED + ITEMS - i, &receipts)));
     }
     wp_rebuild_destroy(&rebuild);
     wp_store_close(&store);
