@@ -116,16 +116,15 @@ void phone_store(struct world *world, uint32_t person)
     }
 }
 
-/* Below STAT, only a forward or a page that climbs can be declined, and the older client sends no answer. */
+/* Below STAT, only a forward or a page that climbs can be declined. */
 static uint32_t acknowledge_where(const struct world *world, uint32_t person)
 {
     unsigned has = world->queued[person] | world->stored[person];
-    bool is_forwarded = world->forwarded & ~scenario->older & BIT(person);
+    bool is_forwarded = world->forwarded & BIT(person);
     if (is_stat()) {
         return shard_if(has || is_forwarded, person_shard(person));
     }
-    bool can_take = has_takers() && !(scenario->older & BIT(person));
-    return shard_if(can_take && (has & HAS_ANY_TEXT || is_forwarded), person_shard(person));
+    return shard_if(has_takers() && (has & HAS_ANY_TEXT || is_forwarded), person_shard(person));
 }
 
 static uint32_t decline_where(const struct world *world, uint32_t person)
@@ -134,7 +133,7 @@ static uint32_t decline_where(const struct world *world, uint32_t person)
         return acknowledge_where(world, person);
     }
     bool has_stat = is_stat() && (world->queued[person] || world->stored[person]);
-    return shard_if(has_stat || world->forwarded & ~scenario->older & BIT(person), person_shard(person));
+    return shard_if(has_stat || world->forwarded & BIT(person), person_shard(person));
 }
 
 /* `opens`: the person looks at the text first, if the phone has it. */
@@ -322,8 +321,7 @@ static void owner_learn(struct world *world, uint32_t person)
 
 static uint32_t stale_where(const struct world *world, uint32_t person)
 {
-    bool can_say = is_stat() || !(scenario->older & BIT(person));
-    return shard_if(can_say && world->earlier.stored[person] & HAS_TEXT, person_shard(person));
+    return shard_if(world->earlier.stored[person] & HAS_TEXT, person_shard(person));
 }
 
 /* That is no answer to the new text. */

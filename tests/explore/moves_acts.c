@@ -1,4 +1,4 @@
-/* What devices do from feature level 6. A device has the newest status, has opened every text that was queued
+/* What devices do on a decided page. A device has the newest status, has opened every text that was queued
  * for it, and encloses everything. The oracle compares the status, which people are shown, with what their
  * phones were given and with the timers.
  *

@@ -1,4 +1,4 @@
-/* The moves of feature level 6: acts on a page that its home decides. Each is a row of `moves`. */
+/* Acts on a page that its home decides. Each is a row of `moves`. */
 #ifndef WP_TESTS_EXPLORE_MOVES_ACTS_H
 #define WP_TESTS_EXPLORE_MOVES_ACTS_H
 

@@ -1,5 +1,6 @@
-/* What devices do from feature level 5. A forward's text and a reply's direct copy go from device to device,
- * and arrive at once. Forwards go to Bob or Cal, who live on different shards and may also get a turn. */
+/* What devices do with a page and its messages. A forward's text and a reply's direct copy go from device to
+ * device, and arrive at once. Forwards go to Bob or Cal, who live on different shards and may also get a
+ * turn. */
 #include "tests/explore/moves_people.h"
 
 #include <stdlib.h>
@@ -12,13 +13,13 @@
 #include "tests/explore/oracle.h"
 #include "tests/explore/pages.h"
 
-/* Whether the user has the text, or gets it by fetching, and has a client that knows these moves. */
+/* Whether the user has the text, or gets it by fetching. */
 static bool can_act(const struct world *world, uint32_t user)
 {
     if (user == SENDER) {
         return !scenario->head.from_system;
     }
-    if (user == NOBODY || scenario->older & BIT(user)) {
+    if (user == NOBODY) {
         return false;
     }
     return (world->queued[user] | world->stored[user]) & HAS_ANY_TEXT || world->forwarded & BIT(user);

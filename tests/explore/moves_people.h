@@ -1,4 +1,4 @@
-/* The moves of feature level 5: opening, forwards and linked messages. Each pair is a row of `moves`. */
+/* Opening, forwards and linked messages. Each pair is a row of `moves`. */
 #ifndef WP_TESTS_EXPLORE_MOVES_PEOPLE_H
 #define WP_TESTS_EXPLORE_MOVES_PEOPLE_H
 

@@ -68,12 +68,6 @@ static inline bool stat_has_ended(const struct history *history)
     return history->readers || history->recalled || history->closed || history->closed_by_sender;
 }
 
-/* Those who have seen the text, as far as their clients can say. */
-static inline unsigned openers(const struct world *world)
-{
-    return world->history.opened | (having(world->stored, HAS_ANY_TEXT) & scenario->older);
-}
-
 /* Below STAT: those whose turn it is. A vacant role's page stays with one of the last holders. */
 static inline unsigned turn_sure(const struct world *world)
 {

@@ -25,9 +25,6 @@ static void climb_observe(struct world *world)
     struct history *history = &world->history;
     history->steady &= askable(world);
     history->turn_came &= askable(world);
-    /* The cluster cannot learn of an older client's Take, so an opening may end the page. */
-    history->may_be_opened |=
-        ((having(world->stored, HAS_ANY_TEXT) | world->forwarded) & scenario->older) != 0;
 }
 
 static void climb_round(struct world *world, const char *address)
@@ -55,8 +52,7 @@ static void climb_queued(struct world *world, enum person person, unsigned conte
     struct history *history = &world->history;
     require(!history->reached_at_rest, "somebody gets it after it was taken");
     require(person != DESK || history->rounds > LAST_COVER, "the last resort gets it out of turn");
-    require(content & HAS_TEXT || !has_key_part(world, person) || history->takers || history->recalled ||
-                history->may_be_opened,
+    require(content & HAS_TEXT || !has_key_part(world, person) || history->takers || history->recalled,
         "a cover who has a key part gets no text");
     if (content & HAS_MESSAGE) {
         require(!history->final_rounds || history->final_rounds == BIT(history->rounds),
@@ -106,11 +102,10 @@ static void climb_at_rest(struct world *world, struct rest rest)
     if (!history->final_rounds || age_ms(world) >= WP_PAGE_FOLLOW_MS) {
         return;
     }
-    history->reached_at_rest |=
-        history->takers || having(world->stored, HAS_TEXT) & scenario->older & askable(world);
+    history->reached_at_rest |= history->takers != 0;
     if (history->reached_at_rest || history->recalled) {
         require(!rest.waits || may_owe(history), "it has ended, and a deadline stays");
-    } else if (!rest.is_due && !history->may_be_opened) {
+    } else if (!rest.is_due) {
         history->steady =
             (uint8_t)(askable(world) & (having(world->queued, UINT8_MAX) | having(world->stored, UINT8_MAX)));
         untaken_check(world, rest);

@@ -4,7 +4,7 @@
  * The requirements are:
  *
  * - A forward is taken, declined, undone or overtaken, or returns to the forwarder and the nurse: once, at
- *   its deadline, and not from an older client.
+ *   its deadline.
  * - If the forwarder of an urgent page has left, somebody else is told. When a STAT ends, the readers of its
  *   forwards are told. */
 #include "tests/explore/oracle.h"
@@ -28,8 +28,6 @@ static void forward_receipt(
     require(!(forward->warned & BIT(warned)), "a forward comes back twice");
     require(age_ms(world) >= forward->sent_ms + wait_ms(), "a forward comes back early");
     require(!forward->known_ends, "a forward comes back, although it has ended");
-    require(!forward->is_known || !(scenario->older & BIT(reader)),
-        "a forward comes back from a client that cannot take it");
     forward->warned |= BIT(warned);
     if (world->left & BIT(warned) && !is_stat()) {
         world->history.stranded |= BIT(reader);
@@ -63,7 +61,7 @@ static void forward_check(struct world *world, enum person reader, struct rest r
     if (forward->ends & FORWARD_UNDONE) {
         history->entitled &= ~BIT(reader);
     }
-    if (rest.is_due || scenario->older & BIT(reader)) {
+    if (rest.is_due) {
         return;
     }
     if (forward->was_open && has_ended && !(forward->ends & (FORWARD_UNDONE | FORWARD_DECLINED))) {

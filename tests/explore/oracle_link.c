@@ -71,7 +71,7 @@ static void follow_up_check(const struct world *world, struct link *link, struct
         require(rest.waits, "a follow-up has no deadline");
         return;
     }
-    unsigned opened = link->opened | (history->given & scenario->older);
+    unsigned opened = link->opened;
     if (link->was_taken) {
         opened &= history->takers;
     } else if (is_stat()) {

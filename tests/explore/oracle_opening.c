@@ -8,6 +8,7 @@
  *
  * - Until somebody opens an urgent page in their turn, it has been given to the present holder, unless its
  *   path has ended and the sender has a refusal.
+ * - After that, nobody else gets it, except that a nurse's page follows its role until it is answered.
  * - The nurse is warned by the deadline, and reads "unopened" if a phone has stored it. She reads "delayed"
  *   only if none has, and nothing once it is opened.
  * - No second holder or round gives the sender a final receipt. The laboratory never reads "unopened".
@@ -23,7 +24,7 @@ static void opening_observe(struct world *world)
     history->holders |= BIT(world->holder) & ~BIT(NOBODY);
     /* Devices report no opening of a cover's mere notice, so the delivery counts. */
     unsigned notified = having(world->stored, HAS_REROUTE) & ~having(world->stored, HAS_ANY_TEXT);
-    history->may_be_opened |= (openers(world) & turn_possible(world)) || notified;
+    history->may_be_opened |= (history->opened & turn_possible(world)) || notified;
 }
 
 /* The laboratory's rounds are judged by the oracle of its urgent page. */
@@ -46,7 +47,8 @@ static void opening_queued(struct world *world, enum person person, unsigned con
     if (content & (HAS_REROUTE | HAS_MESSAGE)) {
         history->sure_covers |= history->covers & ~history->given & BIT(person);
     }
-    require(!history->opened_at_rest || history->owner || history->was_replaced,
+    bool follows_role = !scenario->head.from_system && history->holders & BIT(person);
+    require(!history->opened_at_rest || history->owner || history->was_replaced || follows_role,
         "somebody gets it after it was opened");
     require(content & HAS_CORRECTION || history->was_replaced || history->owner ||
                 turn_possible(world) & BIT(person),
@@ -104,7 +106,7 @@ static void opening_at_rest(struct world *world, struct rest rest)
     if (age_ms(world) >= WP_PAGE_FOLLOW_MS) {
         return;
     }
-    history->opened_at_rest |= (openers(world) & turn_sure(world) & ~world->left) != 0;
+    history->opened_at_rest |= (history->opened & turn_sure(world) & ~world->left) != 0;
     history->stored_at_rest |= (having(world->stored, HAS_TEXT) & turn_sure(world)) != 0;
     if (world->holder != NOBODY) {
         history->holders = (uint8_t)BIT(world->holder);
@@ -140,7 +142,7 @@ static void owner_at_rest(struct world *world, struct rest rest)
     if (!history->was_replaced) {
         return;
     }
-    history->known_opened |= openers(world);
+    history->known_opened |= history->opened;
     if (history->owner & ~history->known_opened && stat_has_ended(history) && !history->recalled &&
         !rest.waits) {
         require((history->informed | world->left) & BIT(DESK),

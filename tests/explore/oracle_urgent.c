@@ -34,12 +34,12 @@ static void openings_observe(struct world *world)
     struct history *history = &world->history;
     unsigned stored = having(world->stored, useful()), rerouted = having(world->stored, HAS_REROUTE);
     unsigned stand_ins =
-        (openers(world) & history->covers) | (rerouted & ~having(world->stored, HAS_ANY_TEXT));
+        (world->history.opened & history->covers) | (rerouted & ~having(world->stored, HAS_ANY_TEXT));
     history->readers |= stored & turn_possible(world);
     if (is_at_rest(world)) {
         history->sure_readers |= (stored & turn_sure(world)) | rerouted;
     }
-    history->told |= openers(world) | stand_ins;
+    history->told |= world->history.opened | stand_ins;
     history->was_passed_on |= stand_ins != 0;
     history->surely_passed_on |= (stand_ins & history->sure_covers) != 0;
     history->steady &= turn_sure(world) | history->covers;

@@ -141,8 +141,7 @@ static struct wp_page_user view_user(void *context, const char *name)
         return (struct wp_page_user){WP_PAGE_USER_PERSON, .deactivated = true};
     }
     return (struct wp_page_user){WP_PAGE_USER_PERSON, .can_acknowledge = true, .has_prekey = true,
-        .reports_pages = !(scenario->older & BIT(person)),
-        .has_older_device = !(scenario->events & WITH_ACTS), .device_has_prekey = true, .device = "phone",
+        .reports_pages = true, .device_has_prekey = true, .device = "phone",
         .device_created_ms = world->phone_ms[person]};
 }
 

@@ -94,7 +94,7 @@ struct history {
     bool reached_at_rest; /* A person had it, and every shard has had the time to learn that. */
     uint8_t final_rounds; /* Those for which the sender gets a final receipt. */
 
-    /* These count from feature level 5. */
+    /* These count only for a page with a list. */
     uint8_t opened;        /* They have looked at the text. */
     uint8_t holders;       /* They have held the role since the cluster was last at rest with a holder. */
     uint8_t covers;        /* It was queued for them in a later round. */
@@ -164,7 +164,7 @@ enum events {
     WITH_FORWARDS = 1024,
     WITH_LINKS = 2048,
     WITH_DELAYS = 4096, /* Time passes while a signal is on its way. This multiplies the states the most. */
-    WITH_ACTS = 8192,   /* Without it, everybody has a client of release 0.5.0 or older. */
+    WITH_ACTS = 8192,
 };
 
 #define ORACLES_MAX 4U
@@ -176,7 +176,6 @@ struct scenario {
     unsigned events; /* Bits of enum events. */
     bool is_brief;   /* A run of all scenarios gives it one event less. */
     enum person first_holder;
-    unsigned older; /* These people have only a client that does not report what they open. */
 };
 
 extern const struct scenario scenarios[]; /* Its last row has no name. */
