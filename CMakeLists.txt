@@ -29,7 +29,7 @@ add_test(NAME layers COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_SOURCE_DIR}/tools/
 if(CMAKE_BUILD_TYPE STREQUAL "Release") # instrumented builds export names of their own
   add_test(NAME layers_calls COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_SOURCE_DIR}/tools/layers.py ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
   add_test(NAME cycles COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/tools/cycles.py ${CMAKE_BINARY_DIR})
-  foreach(tool layers cycles)
+  foreach(tool layers cycles levels)
     add_test(NAME test_${tool} COMMAND ${Python3_EXECUTABLE} -B -m pytest -q -p no:cacheprovider
       ${CMAKE_SOURCE_DIR}/tests/tools/test_${tool}.py WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}/tools) # so that it can import the tool
   endforeach()
