@@ -1,7 +1,7 @@
 # Developer commands. Each target calls a script in tools/ or tests/, or CMake.
 .DEFAULT_GOAL := help
 BENCH_ALIASES = $(addprefix bench-,web console report direct deadlines backup bridge history signing)
-.PHONY: demo test build check lint deb portable image demo-stop demo-sign-in install optimized manual setup format test-web screenshots coverage clean help soak chaos ward-day asan tsan fuzz test-cuts test-superseded test-install test-packages test-portable test-image test-samba fresh-machine bench goals $(BENCH_ALIASES)
+.PHONY: demo test build check lint deb portable image demo-stop demo-sign-in install optimized manual setup format test-web screenshots coverage clean help soak chaos ward-day asan tsan fuzz test-cuts test-install test-packages test-portable test-image test-samba fresh-machine bench goals $(BENCH_ALIASES)
 
 EFFORT ?= short
 AREA ?=
@@ -143,15 +143,6 @@ test-cuts: ## play every story with a cut after each packet, of which the full s
 	@tools/setup build
 	@tools/build release wardpost-sim
 	@ls tests/stories/*.story | grep -v /hour- | xargs -P "$$(nproc)" -n 1 build/release/tests/wardpost-sim story --cuts --quick
-
-test-superseded: build ## the programs of 0.1.0 to 0.5.0 beside the current ones; CI only opens recordings of what they stored
-	@tools/setup test
-	@tools/build-released
-	@WP_BUILD=build/release WP_EFFORT=ci tools/e2e build/log/superseded 4 -m superseded tests/compat
-	@WP_EFFORT=ci WP_RELEASE=0.2.0 tools/test-web upgrade
-	@WP_EFFORT=ci WP_RELEASE=0.3.0 tools/test-web upgrade
-	@WP_EFFORT=ci WP_RELEASE=0.4.0 tools/test-web upgrade
-	@WP_EFFORT=ci WP_RELEASE=0.5.0 tools/test-web upgrade
 
 test-install: deb ## install, run and recover a cluster by the manual, under a real systemd (needs root; ONLY=NAME: matching stages)
 	@tools/setup develop

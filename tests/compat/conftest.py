@@ -11,7 +11,7 @@ import guarantees
 from sites import site  # noqa: F401
 
 from .recordings import Left, run_in_user_namespace
-from .versions import CURRENT, LATEST, RELEASES, Cluster, Home, combined
+from .versions import CURRENT, LATEST, Cluster, Home
 from .ward import Ward
 
 # Reports the logs of a failed test.
@@ -23,7 +23,6 @@ _numbers = itertools.count(1)
 def pytest_configure(config):
     harness.pytest_configure(config)
     config.addinivalue_line("markers", "recordable: tools/record-released runs it; set by versions.py")
-    config.addinivalue_line("markers", "superseded: only `make test-superseded` runs it; set by conftest.py")
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -34,7 +33,7 @@ def pytest_collection_modifyitems(items):
         if release is None:
             continue
         if not release.recorded:
-            item.add_marker("full" if release.name == LATEST.name else "superseded")
+            item.add_marker("full")
         elif release.name == LATEST.name and item.originalname in guarantees.short_tests():
             item.add_marker("short")
 
@@ -49,20 +48,12 @@ def pytest_pyfunc_call(pyfuncitem):
     return True
 
 
-@pytest.fixture(params=RELEASES, ids=lambda version: version.name)
+@pytest.fixture(params=[LATEST], ids=lambda version: version.name)
 def release(request):
-    """Each release in turn, built if necessary."""
+    """The latest release, built if necessary. `stored_by` selects others."""
     if not request.param.recorded:
         request.param.build()
     return request.param
-
-
-@pytest.fixture
-def higher(release, tmp_path):
-    """A version with a higher feature level: the current one, or else the servers of tests/rolling.cmake."""
-    if CURRENT.level > release.level:
-        return CURRENT
-    return combined("next", tmp_path / "next", CURRENT, CURRENT.tree / "next", CURRENT.level + 1)
 
 
 @pytest.fixture(autouse=True)
@@ -108,6 +99,14 @@ def make_cluster(new_cluster):
 def released(release, make_cluster):
     """One router and one gateway of the release."""
     return make_cluster(release)
+
+
+@pytest.fixture
+def updated(released):
+    """The same with the current servers, before the feature level rises."""
+    released.stop_all()
+    released.start_all(CURRENT)
+    return released
 
 
 @pytest.fixture

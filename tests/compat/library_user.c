@@ -2,14 +2,10 @@
  * test_clients.py compiles it against that header and runs it with the current library.
  *
  * It prints the chat with bob, sends him "ping", waits for his answer, acknowledges it and marks the chat as
- * read. LEVEL is the release's feature level, and leaves out the functions that it lacks. */
+ * read. */
 #include <stdio.h>
 
 #include "client/lib/wardpost.h"
-
-#ifndef LEVEL
-#define LEVEL 4
-#endif
 
 static void message_print(void *context, const struct wardpost_message *message)
 {
@@ -19,7 +15,6 @@ static void message_print(void *context, const struct wardpost_message *message)
         message->mine, message->state, message->reason);
 }
 
-#if LEVEL >= 2
 static void stat_print(void *line, const struct wardpost_message *message)
 {
     (void)message;
@@ -33,9 +28,7 @@ static int acknowledge(struct wardpost *line, const struct wardpost_message *mes
     int error = wardpost_acknowledge(line, message->key);
     return error ? error : wardpost_history(line, "@bob", 0, 1, stat_print, line);
 }
-#endif
 
-#if LEVEL >= 3
 /* Declining a STAT that is already acknowledged succeeds and changes nothing. */
 static void decline(struct wardpost *line, int64_t key)
 {
@@ -43,7 +36,6 @@ static void decline(struct wardpost *line, int64_t key)
         wardpost_role(line), wardpost_acknowledged_unread(line));
     printf("%d\n", wardpost_decline(line, key));
 }
-#endif
 
 static int converse(struct wardpost *line)
 {
@@ -68,15 +60,9 @@ static int converse(struct wardpost *line)
         return error;
     }
     message_print(NULL, &message);
-#if LEVEL >= 2
     error = acknowledge(line, &message);
-#endif
-#if LEVEL >= 3
     decline(line, message.key);
-#endif
-#if LEVEL >= 4
     printf("%d\n", wardpost_acknowledgement_verified(line));
-#endif
     return error ? error : wardpost_read(line, "@bob");
 }
 

@@ -18,7 +18,7 @@ import pytest
 
 from conftest import need_program, run, unavailable
 
-from .versions import CURRENT, Home
+from .versions import CURRENT, IS_RECORDING, Home
 
 FOLDER = pathlib.Path(__file__).with_name("recordings")
 CLONE_NEWNET = 0x40000000
@@ -63,7 +63,7 @@ def private_network():
 class Left:
     """A test sets `cluster`, homes and plain values as attributes in a function that it passes to `by`.
 
-    After a replay, the homes run the current programs."""
+    Afterwards, the homes run the current programs."""
 
     def __init__(self, request):
         self.request, self.folder = request, request.getfixturevalue("tmp_path")
@@ -79,8 +79,11 @@ class Left:
             return
         given = set(vars(self))
         store(self, *arguments)
-        if "WP_RECORD" in os.environ:
-            self.record(path, {name: getattr(self, name) for name in vars(self).keys() - given})
+        noted = {name: getattr(self, name) for name in vars(self).keys() - given}
+        if IS_RECORDING:
+            self.record(path, noted)
+        for home in (value for value in noted.values() if isinstance(value, Home)):
+            home.version = CURRENT
 
     def shift_clock(self, by_ms):
         """Moves the clock of the programs that start from now on."""

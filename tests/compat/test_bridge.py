@@ -4,36 +4,14 @@ import http.client
 import json
 import smtplib
 import socket
-from collections.abc import Callable
 
 from bridges import PATIENT, Bridge, Receiver, hl7_result
 from conftest import wait_until
 from crowd import crowd
 from paging import Pager
-from rawmqtt import new_id
 
 from .shapes import Shapes
-from .versions import CURRENT, V0_2, V0_3, V0_4, Cluster, Version, only, since
-
-
-@only(V0_2)
-def test_a_released_gateway_makes_senders_repeat(
-    release: Version, make_cluster: Callable[..., Cluster]
-) -> None:
-    cluster = make_cluster(release)
-    cluster.add_person("pump")
-    cluster.switch_node("router-1", CURRENT)
-    cluster.up("--shards", "4", "--bridge")
-    cluster.assert_node_runs("gateway-1", release)
-    bridge = Bridge(cluster)
-    bridge.configure(limits=PATIENT)
-    cluster.restart(bridge.name, signal="TERM")
-    assert bridge.post("1", to="pump", text="K 6.8", lane="stat", status=503)["error"] == "feature-level"
-    assert bridge.post(cancel=True, alert_key="1", status=503)["error"] == "feature-level"
-    assert bridge.request("GET", f"/v1/messages/{new_id()}")[1]["error"] == "feature-level"
-
-    cluster.switch_node("gateway-1", CURRENT)
-    assert bridge.post("1", to="pump", text="K 6.8", lane="stat", status=503)["error"] == "feature-level"
+from .versions import CURRENT
 
 
 def page_in_each_protocol(bridge, name):
@@ -79,15 +57,13 @@ def report_potassium(bridge, status, result):
              f"OBX|1|NM|K^Potassium||{result}|||{status}")
 
 
-@since(V0_3)
-def test_a_released_bridge_works_with_the_upgraded_cluster_and_hands_over(release, make_cluster, make_home):
+def test_a_released_bridge_works_with_the_current_servers_and_hands_over(release, make_cluster, make_home):
     """The current bridge takes over the released configuration and credentials, and recognizes repeats."""
     cluster = make_cluster(release, "--bridge")
     ann, bridge = make_home(CURRENT, cluster.link("ann")), Bridge(cluster)
     cluster.ctl("alias", "add", "4711", "ann")
     for node in ("router-1", "gateway-1"):
         cluster.switch_node(node, CURRENT)
-    cluster.upgrade()
 
     def page_and_acknowledge(text):
         page = bridge.post(to="4711", text=text, lane="stat", context=text)
@@ -119,9 +95,8 @@ def test_a_released_bridge_works_with_the_upgraded_cluster_and_hands_over(releas
         report_hl7(bridge, "start", "20260301080100", "112|||LL|||F")
         wait_until(lambda: len(rows("Asystole") + rows("Sodium: 112")) == 3, 60, "the HL7 pages")
         asystoles, (sodium,) = rows("Asystole"), rows("Sodium: 112")
-        if release.level >= 5:
-            report_potassium(bridge, "P", "6.9|||HH")
-            wait_until(lambda: rows("Potassium: 6.9"), 60, "the preliminary result")
+        report_potassium(bridge, "P", "6.9|||HH")
+        wait_until(lambda: rows("Potassium: 6.9"), 60, "the preliminary result")
 
         cluster.switch_node(bridge.name, CURRENT)
         page_in_each_protocol(bridge, "first")
@@ -133,25 +108,19 @@ def test_a_released_bridge_works_with_the_upgraded_cluster_and_hands_over(releas
         report_hl7(bridge, "end", "20260301080200", "118|||LL|||C")
         bridge.await_state(sodium, "replaced")
         for asystole in asystoles:
-            if release == V0_3:  # Its keys name no event, so the end may be another alarm's.
-                ann.ask("acknowledge", id=asystole["id"])
-                bridge.await_state(asystole, "acknowledged")
-            else:
-                bridge.await_state(asystole, "cancelled")
-        if release.level >= 5:  # Both bridges make the same link key for an order.
-            report_potassium(bridge, "F", "4.1|||N")
-            wait_until(lambda: rows("Potassium: 6.9")[0].get("has_later_report"), 60, "the later report")
+            bridge.await_state(asystole, "cancelled")
+        # Both bridges make the same link key for an order.
+        report_potassium(bridge, "F", "4.1|||N")
+        wait_until(lambda: rows("Potassium: 6.9")[0].get("has_later_report"), 60, "the later report")
         page_and_acknowledge("K 7.1")
 
     def count(name):
         return sum(name in text.lower() for text in ann.texts("@hospital"))
 
     wait_until(lambda: count("second") == 4, 60, "the later pages")
-    repeated_mails = 1 if release == V0_3 else 0  # Its repeats do not cover the Date.
-    assert count("first") == 4 + repeated_mails
+    assert count("first") == 4
 
 
-@since(V0_4)
 def test_bridges_of_both_versions_ring_with_the_released_settings(release, make_cluster):
     """The first ring falls due under the released router, while no bridge runs."""
     cluster = make_cluster(release, "--bridge")

@@ -12,13 +12,13 @@ from photos import PHOTO
 from polls import trace_steps
 from screens import differences, screens_of
 
-from .versions import CURRENT, V0_1, V0_2, V0_3, V0_5, since, stored_since
+from .versions import CURRENT, V0_1, stored_since
 
 LIBRARY = "lib/libwardpost.so.0"
 
 
-def test_the_released_client_works_with_a_current_cluster(release, make_cluster, make_home):
-    cluster = make_cluster(CURRENT)
+def test_the_released_client_works_with_a_current_cluster(release, updated, make_home):
+    cluster = updated
     old = make_home(release, cluster.link("old", "--tls"), pin="246813")
     new = make_home(CURRENT, cluster.link("new"))
     cluster.add_person("pump")
@@ -34,24 +34,13 @@ def test_the_released_client_works_with_a_current_cluster(release, make_cluster,
     release.run("wardpost", "--dir", cluster.dir, "--as", "pump/phone", "send", "--team", "icu", "alarm")
     wait_until(lambda: old.texts("#icu") == new.texts("#icu") == ["alarm"], 30, "the alarm")
 
-    # Releases before 0.3.0 accept only their own steps of padding.
-    long = ["x" * size for size in (300, 1100, 5000)]
-    for text in long:
-        for to in ["old"], ["--team", "icu"]:
-            new.wardpost("send", *to, text)
-            release.run("wardpost", "--dir", cluster.dir, "--as", "pump/phone", "send", *to, text)
-    wait_until(lambda: [len(old.chat(chat)) for chat in ("@new", "@pump", "#icu")] == [5, 3, 7], 30, "all")
-    assert old.texts("@new")[2:] == old.texts("@pump") == long
-    assert sorted(old.texts("#icu")[1:]) == sorted(2 * long)
-
     cluster.ctl("device", "lock", "old/phone")
     wait_until(lambda: old.ask("state")["refused"] == "locked", 30, "the lock")
     old.wardpost("chats", check=77)
 
 
-@since(V0_2)
-def test_the_released_client_pages_and_is_paged(release, make_cluster, make_home):
-    cluster = make_cluster(CURRENT)
+def test_the_released_client_pages_and_is_paged(release, updated, make_home):
+    cluster = updated
     cluster.ctl("policy", "set", "stat_deadline_s", "1")
     old, new = make_home(release, cluster.link("old")), make_home(CURRENT, cluster.link("new"))
     cluster.ctl("user", "set", "new", "--name", "Nia Newman")
@@ -77,10 +66,9 @@ def test_the_released_client_pages_and_is_paged(release, make_cluster, make_home
     wait_until(lambda: new.ask("profile", user="old").get("cover") == "new", 30, "the cover")
 
 
-@since(V0_3)
-def test_the_released_client_uses_roles_groups_and_recalls(release, make_cluster, make_home):
+def test_the_released_client_uses_roles_groups_and_recalls(release, updated, make_home):
     """Each version in turn writes, and the other one holds the role, covers and reads."""
-    cluster = make_cluster(CURRENT)
+    cluster = updated
     homes = {user: make_home(version, cluster.link(user))
              for user, version in (("old", release), ("new", CURRENT), ("holder", release))}
     cluster.ctl("policy", "set", "stat_deadline_s", "3600")
@@ -118,10 +106,9 @@ def test_the_released_client_uses_roles_groups_and_recalls(release, make_cluster
         assert "wrong bed" not in cover.texts(group)
 
 
-@since(V0_5)
-def test_the_released_client_works_on_pages_and_has_history(release, make_cluster, make_home):
+def test_the_released_client_works_on_pages_and_has_history(release, updated, make_home):
     """Each version in turn sends an urgent page, and the other one takes it, answers and forwards it."""
-    cluster = make_cluster(CURRENT)
+    cluster = updated
     for policy in ("history_hours 72", "shift_hours 13", "urgent_deadline_s 3600"):
         cluster.ctl("policy", "set", *policy.split())
     homes = {user: make_home(version, cluster.link(user))
@@ -152,21 +139,36 @@ def test_the_released_client_works_on_pages_and_has_history(release, make_cluste
         taker.ask("react", key=taker.read(f"thanks from {writer}"))
         sender.await_text(f"thanks from {writer}", lambda row: row.get("reactions"))
 
-    def screens(home):
-        """From level 6 an unread answer ranks with its page, so the two versions' orders differ."""
-        shown = screens_of(home.ask)
-        shown["open pages"].sort(key=lambda page: page["id"])
-        return shown
-
     # A shared phone of each version replays what a device of the other one wrote and read.
     for user, version in (("old", CURRENT), ("new", release)):
         shared = make_home(version, cluster.link(user, "--shift"), "246813", "shared")
         shared.ask("unlock", pin="246813")
         shared.await_replay()
-        wait_until(lambda: not differences(screens(homes[user]), screens(shared)), 30, "the same screens")
+        wait_until(lambda: not differences(screens_of(homes[user].ask), screens_of(shared.ask)), 30,
+                   "the same screens")
         wait_until(lambda: shared.ask("sign-out").get("connect"), 30, "an empty outbox")
         wait_until(lambda: len(cluster.admin("GET", f"/v1/users/{user}/devices")["devices"]) == 1, 30,
                    "the end of the shift")
+
+
+def test_the_released_client_is_refused_at_the_new_level_and_loses_nothing(release, updated, make_home):
+    old, new = make_home(release, updated.link("old"), "246813"), make_home(CURRENT, updated.link("new"))
+    old.wardpost("send", "new", "before", "--wait")
+
+    updated.upgrade()
+
+    wait_until(lambda: not old.ask("state")["online"], 30, "the refusal")
+    old.send("new", "queued")
+    new.send("old", "waited", lane="stat")
+    wait_until(lambda: updated.log("gateway-1").count("reason=version") >= 2, 30, "another attempt")
+    assert old.texts("@new") == ["before", "queued"] and new.texts("@old") == ["before", "waited"]
+
+    old.stop()
+    old.start(CURRENT)
+    old.ask("unlock", pin="246813")
+    old.ask("take", key=old.read("waited"))
+    new.await_status("waited", "Taken by old")
+    new.await_text("queued")
 
 
 def store_links(left):
@@ -192,10 +194,10 @@ def test_links_made_before_the_upgrade_enrol_after_it(release, left, make_home):
 
 
 @pytest.mark.parametrize("old", ["commands", "agent"])
-def test_commands_work_with_a_running_agent_of_the_other_version(release, make_cluster, make_home, old):
+def test_commands_work_with_a_running_agent_of_the_other_version(release, updated, make_home, old):
     """An agent keeps running while the programs on disk are replaced."""
     commands, agent = (release if old == part else CURRENT for part in ("commands", "agent"))
-    cluster = make_cluster(CURRENT)
+    cluster = updated
     ann, bob = make_home(agent, cluster.link("ann")), make_home(agent, cluster.link("bob"))
     ann.version = bob.version = commands
 
@@ -216,16 +218,16 @@ def test_commands_work_with_a_running_agent_of_the_other_version(release, make_c
 
 
 @pytest.mark.parametrize("old", ["header", "agent", "library"])
-def test_a_program_built_against_the_released_header_runs(release, make_cluster, make_home, tmp_path, old):
+def test_a_program_built_against_the_released_header_runs(release, updated, make_home, tmp_path, old):
     library, agent = (release if old == part else CURRENT for part in ("library", "agent"))
-    cluster = make_cluster(CURRENT)
+    cluster = updated
     ann, bob = make_home(agent, cluster.link("ann")), make_home(CURRENT, cluster.link("bob"))
     bob.wardpost("send", "ann", "earlier", "--wait")
     program = tmp_path / "program"
     (tmp_path / "client/lib").mkdir(parents=True)
     (tmp_path / "client/lib/wardpost.h").write_text(release.source("**/wardpost.h"))
     run(need_program("cc"), "-I", tmp_path, "-o", program, ROOT / "tests/compat/library_user.c",
-        release.tree / LIBRARY, f"-DLEVEL={release.level}", check=0)
+        release.tree / LIBRARY, check=0)
     environment = {**os.environ, "LD_LIBRARY_PATH": str(library.tree / "lib")}
     assert str(library.tree / LIBRARY) in run("ldd", program, env=environment, check=0).stdout
 
@@ -244,8 +246,7 @@ def test_a_program_built_against_the_released_header_runs(release, make_cluster,
     earlier, ping, pong = ann.chat("@bob")
     assert (ping["text"], ping["lane"]) == ("ping", "urgent")
     assert lines[:4] == [line(earlier, "new"), "invalid", line(ping, "waiting"), line(pong, "new")]
-    stat = [f"{pong['written']}|0|", f"{pong['written']}|0|ann"] if release.level >= 2 else []
-    assert lines[4:] == stat + ["|0||0", "0"] * (release.level >= 3) + ["1"] * (release.level >= 4)
+    assert lines[4:] == [f"{pong['written']}|0|", f"{pong['written']}|0|ann", "|0||0", "0", "1"]
     assert process.returncode == 0 and pong["state"] == "read"
 
 

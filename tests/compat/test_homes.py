@@ -8,7 +8,7 @@ from conftest import wait_until
 from paging import Pager
 from photos import padded
 
-from .versions import CURRENT, V0_1, V0_2, V0_3, V0_4, V0_5, restricted, stored_since
+from .versions import CURRENT, LATEST, V0_1, V0_2, V0_3, V0_4, V0_5, restricted, stored_since
 from .ward import YEAR_2100_MS
 
 PIN = "246813"
@@ -110,14 +110,14 @@ def test_a_home_opens_whole(release, left, pin):
     assert {row["chat"]: row["unread"] for row in after["chats"]} == {"@bob": 4, "#icu": 1}
 
     # Bob decrypts what the current client sends in the same session. His is the released one, if it is built.
-    bob.start()
+    bob.start(release if release == LATEST else CURRENT)
     ann.wardpost("send", "bob", "upgraded", "--wait")
     assert bob.texts("@ann")[6:] == ["queued", *UNSENT, "upgraded"]
     for message in bob.chat("@ann") + ann.chat("@bob"):
         assert message["sealing"] == "device" and message["state"] != "unreadable"
         assert not message.get("missing") and not message.get("changed")
 
-    if release.recorded:
+    if release != LATEST:
         return
     # The released client still opens the home, so a device can be rolled back.
     texts = ann.texts("@bob")
@@ -392,7 +392,7 @@ def test_pages_below_stat_and_chat_settings_of_a_home_open_whole(left):
     for home in ann, bob:
         home.await_status("bed forwarded", "Taken by cem")
 
-    # Feature level 6 opens no finished page, and the open ones can still be taken and finished.
+    # A higher feature level opens no finished page, and the open ones can still be taken and finished.
     def open_pages():
         return [{page["text"] for page in home.ask("overview")["pages"] if "open" in page["work"]}
                 for home in homes]
@@ -402,7 +402,7 @@ def test_pages_below_stat_and_chat_settings_of_a_home_open_whole(left):
     left.cluster.upgrade()
     for home in homes:
         home.restart()  # A device learns of the level when it connects.
-        home.await_text("bed forwarded", lambda row: "side" in row["work"])
+        home.online()
     assert open_pages() == before
     ann.ask("take", key=ann.read("bed unopened"))
     bob.await_status("bed unopened", "Taken by ann")

@@ -10,7 +10,7 @@ from pki import Pki
 from sites import await_state, distribute, server
 
 from .shapes import Shapes
-from .versions import CURRENT, V0_2, since, stored_since
+from .versions import CURRENT, SERVERS, V0_2, stored_since
 
 INVENTORY = """public_name: localhost
 shards: 4
@@ -40,7 +40,6 @@ def contents(folder):
     return {path: path.read_bytes() for path in folder.rglob("*") if path.is_file()}
 
 
-@since(V0_2)
 def test_an_inventory_its_keys_and_its_bundles_stay_valid(release, tmp_path):
     """Each machine is a set of namespaces, with the current programs in its PATH."""
     (tmp_path / "index.html").write_text("<!doctype html>")
@@ -49,13 +48,11 @@ def test_an_inventory_its_keys_and_its_bundles_stay_valid(release, tmp_path):
               tmp_path, "/usr/local/share/wardpost/web", tmp_path, f"{RELEASED}/share/wardpost/web"]
     with make_site(mounts) as site:
         admin, host, old, new = site.hosts["admin"], server(site, 1), Shapes(), Shapes()
-        inventory = INVENTORY
-        if "bridge" in release.servers():
-            inventory += BRIDGE
-            (admin.home / "settings").mkdir()
-            (admin.home / "settings/bridge.yaml").write_text(BRIDGE_SETTINGS)
-            host.run("umask 077; install -d -m 755 /etc/wardpost/bridge; cd /etc/wardpost/bridge; "
-                     "echo 0123456789abcdef | tee lab.token lab@bridge-1.secret lab@bridge-1.stat.secret")
+        inventory = INVENTORY + BRIDGE
+        (admin.home / "settings").mkdir()
+        (admin.home / "settings/bridge.yaml").write_text(BRIDGE_SETTINGS)
+        host.run("umask 077; install -d -m 755 /etc/wardpost/bridge; cd /etc/wardpost/bridge; "
+                 "echo 0123456789abcdef | tee lab.token lab@bridge-1.secret lab@bridge-1.stat.secret")
         (admin.home / "inventory.yaml").write_text(inventory)
         admin.run(f"{RELEASED}/bin/wardpostctl cluster init inventory.yaml")
         for bundle in admin.home.glob("wardpost-cluster/*.bundle"):
@@ -69,9 +66,8 @@ def test_an_inventory_its_keys_and_its_bundles_stay_valid(release, tmp_path):
         install(old, f"{RELEASED}/bin/wardpostctl", "router-1")
         install(new, "wardpostctl", "gateway-1")
         assert old.missing_from(new) == []
-        if "bridge" in release.servers():
-            install(new, "wardpostctl", "bridge-1")
-            host.run("wardpost-bridge --check-config --config /etc/wardpost/bridge.yaml")
+        install(new, "wardpostctl", "bridge-1")
+        host.run("wardpost-bridge --check-config --config /etc/wardpost/bridge.yaml")
         for role in ("router", "gateway"):
             unit = release.source(f"deploy/systemd/wardpost-{role}.service.in")
             host.start_unit(role, unit.replace("@WP_BINDIR@", "/usr/local/bin"))
@@ -83,15 +79,14 @@ def test_an_inventory_its_keys_and_its_bundles_stay_valid(release, tmp_path):
         keys = contents(admin.home / "wardpost-ca") | contents(admin.home / "wardpost-cluster/keys")
         distribute(site, inventory + "  - {name: gateway-2, role: gateway, address: 10.20.0.2}\n")
         assert len(keys) >= 10 and keys.items() <= contents(admin.home).items()
-        for role in release.servers():
+        for role in SERVERS:
             install(new, "wardpostctl", f"{role}-1")
         merged = yaml.safe_load(config.read_text())
         assert merged["log_level"] == "debug" and merged["fabric"]["allow"][-1]["node"] == "gateway-2"
         host.run(f"{RELEASED}/bin/wardpost-router --check-config --config /etc/wardpost/router.yaml")
         host.run("wardpostctl cluster admit gateway-2.bundle")
-        if "bridge" in release.servers():
-            bridge = yaml.safe_load((host.root / "etc/wardpost/bridge.yaml").read_text())
-            assert bridge.items() >= yaml.safe_load(BRIDGE_SETTINGS).items()
+        bridge = yaml.safe_load((host.root / "etc/wardpost/bridge.yaml").read_text())
+        assert bridge.items() >= yaml.safe_load(BRIDGE_SETTINGS).items()
 
 
 def store_bundles(left):

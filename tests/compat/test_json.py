@@ -22,7 +22,7 @@ from rawdevice import Fixed, base64url, pack
 
 from . import released_help
 from .shapes import Shapes
-from .versions import CURRENT, V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, Home, combined
+from .versions import CURRENT, Home, combined
 from .ward import DIRECTORY_KEYS, YEAR_2100_MS
 
 
@@ -33,19 +33,8 @@ machines:
   - {name: core, role: router, address: 10.20.0.1}
   - {name: edge, role: gateway, address: 10.20.0.1}
 """
-# Lower bounds on what is found in each release, so that a broken pattern cannot pass for success.
-MINIMUM = {
-    V0_1: {"wardpostctl": 450, "routes": 23, "admin": 350, "wardpost": 180, "requests": 16, "agent": 180},
-    V0_2: {"wardpostctl": 700, "routes": 53, "admin": 480, "wardpost": 250, "requests": 26, "agent": 340},
-    V0_3: {"wardpostctl": 950, "routes": 70, "admin": 680, "wardpost": 330, "requests": 30, "agent": 520},
-    V0_4: {"wardpostctl": 1000, "routes": 90, "admin": 770, "wardpost": 410, "requests": 44, "agent": 790},
-    V0_5: {"wardpostctl": 1280, "routes": 98, "admin": 820, "wardpost": 560, "requests": 56, "agent": 1500},
-    V0_6: {"wardpostctl": 1280, "routes": 99, "admin": 820, "wardpost": 560, "requests": 60, "agent": 1500},
-}
-# Release 0.1.0 has no table of its reading routes.
-READ_ROUTES = ["/v1/status", "/v1/cluster", "/v1/gateways", "/v1/policies", "/v1/users",
-               "/v1/users/*/devices", "/v1/users/*/devices/*/wipe", "/v1/teams", "/v1/teams/*/members",
-               "/v1/audit/*", "/v1/audit/*/*", "/v1/shards/*/digest"]
+# Lower bounds on what is found in the release, so that a broken pattern cannot pass for success.
+MINIMUM = {"wardpostctl": 1280, "routes": 99, "admin": 820, "wardpost": 560, "requests": 60, "agent": 1500}
 
 
 def side_by_side(scenario, clusters, *arguments):
@@ -280,16 +269,11 @@ def operator_scenario(cluster, release, tmp_path, unused_address):
     ctl("user deactivate", "leaver")
     ctl("policy set", "late_device", "oldest")
     ctl("gateway add", "spare", f"--key={release.new_curve_key(folder / 'spare.key')}")
-    if release != V0_1:
-        verbs_of_0_2(cluster, ctl, folder)
-    if release.level >= 3:
-        verbs_of_0_3(cluster, ctl, folder)
-    if release.level >= 4:
-        verbs_of_0_4(cluster, ctl)
-    if release.level >= 5:
-        verbs_of_0_5(cluster, ctl, shapes, folder)
-    if release.level >= 6:
-        verbs_of_0_6(cluster, ctl, folder)
+    verbs_of_0_2(cluster, ctl, folder)
+    verbs_of_0_3(cluster, ctl, folder)
+    verbs_of_0_4(cluster, ctl)
+    verbs_of_0_5(cluster, ctl, shapes, folder)
+    verbs_of_0_6(cluster, ctl, folder)
     for verb in ("user list", "team list", "policy list", "gateway list", "node list", "shard list", "status",
                  "cluster status", "cluster upgrade", "playground status", "audit show", "audit verify",
                  "ca show", "keygen id"):
@@ -324,7 +308,7 @@ def operator_scenario(cluster, release, tmp_path, unused_address):
     shapes.add("alarms", wait_until(
         lambda: cluster.ctl_json("cluster", "status", check=None)["alarms"], 30, "an alarm"))
     ctl("node replace", "router-5")
-    if release != V0_1 and cluster.version.name != "mixed":
+    if cluster.version.name != "mixed":
         offline_verbs(cluster, ctl)
     ctl("playground down")
     return shapes
@@ -342,10 +326,8 @@ def test_wardpostctl_prints_every_released_member(release, make_cluster, tmp_pat
     # The others need a synchronized clock or the console's pages.
     covered = old.labels() | {"cluster install", "directory sync", "ring test", "clock wait", "console"}
     assert set(released_help.verbs(release, "wardpostctl")) - covered == set()
-    # With --json, the release prints only a sentence for these.
-    sentences = {"audit compare", "audit verify"} if release == V0_1 else set()
-    assert old.labels_without_members() == sentences | {"a conflict", "an unknown user"}
-    assert len(old.types) >= MINIMUM[release]["wardpostctl"]
+    assert old.labels_without_members() == {"a conflict", "an unknown user"}
+    assert len(old.types) >= MINIMUM["wardpostctl"]
     assert old.missing_from(new) == []
     # These read the files of a router, so they need the wardpostctl of its version.
     offline = ("backup verify:", "backup restore:", "cluster recover:")
@@ -510,16 +492,11 @@ def admin_scenario(cluster, release, tmp_path, unused_address):
     request("POST", "/v1/gateways/*/revoke", "spare")
     request("POST", "/v1/cluster/upgrade")
     settle(cluster)
-    if release != V0_1:
-        routes_of_0_2(cluster, request)
-    if release.level >= 3:
-        routes_of_0_3(cluster, request)
-    if release.level >= 4:
-        routes_of_0_4(cluster, request)
-    if release.level >= 5:
-        routes_of_0_5(cluster, request)
-    if release.level >= 6:
-        routes_of_0_6(cluster, request, folder)
+    routes_of_0_2(cluster, request)
+    routes_of_0_3(cluster, request)
+    routes_of_0_4(cluster, request)
+    routes_of_0_5(cluster, request)
+    routes_of_0_6(cluster, request, folder)
     for node in ("router-1", "router-2", "router-3"):  # a list covers the shards that the router leads
         for route in ("status", "cluster", "gateways", "policies", "users", "teams", "teams?replica=any",
                       "users?replica=any&after=user-1&limit=2"):
@@ -561,13 +538,13 @@ def test_admin_routes_answer_with_every_released_member(release, make_cluster, t
 
     old, new = side_by_side(admin_scenario, clusters, release, tmp_path, unused_address)
 
-    tables = release.source("router/admin_record.c", "router/admin/*.c")
+    tables = release.source("router/admin/*.c")
     listed = re.findall(r'\{"(GET|POST|DELETE)", "(/v1/[^"]+)"', tables)
-    assert len(listed) >= MINIMUM[release]["routes"]
-    routes = {f"{method} {route}" for method, route in listed + [("GET", route) for route in READ_ROUTES]}
+    assert len(listed) >= MINIMUM["routes"]
+    routes = {f"{method} {route}" for method, route in listed}
     # Only another router may use these, as in the rolling upgrade.
     assert routes - old.labels() <= {"GET /v1/shards/*/messages/*", "GET /v1/shards/*/stats/*/*"}
-    assert len(old.types) >= MINIMUM[release]["admin"]
+    assert len(old.types) >= MINIMUM["admin"]
     assert old.missing_from(new) == []
 
 
@@ -596,9 +573,9 @@ def requests_of_0_2(cluster, make_home, command, as_integration, ask):
     command(dee, "photo", str(key), dee.home / "saved.jpg")
     ask(dee, "acknowledge", key=key)
     wait_until(lambda: "acknowledged" in cem.ask("message", id=stat["id"])["message"], 30, "the answer")
-    if cluster.version.level >= V0_4.level:  # The cluster's notice can precede the signed answer.
-        wait_until(lambda: "verified" in cem.ask("message", id=stat["id"])["message"]["acknowledged"], 30,
-                   "the signed answer")
+    # The cluster's notice can precede the signed answer.
+    wait_until(lambda: "verified" in cem.ask("message", id=stat["id"])["message"]["acknowledged"], 30,
+               "the signed answer")
     ask(cem, "message", id=stat["id"])
 
     as_integration("pump", "notices")
@@ -875,16 +852,11 @@ def device_scenario(cluster, release, make_home):
         ask(bob, "stop")
         for event in map(json.loads, events):
             requests.add(f"event {event['event']}", without_overtaking(event))
-    if release != V0_1:
-        requests_of_0_2(cluster, make_home, command, as_integration, ask)
-    if release.level >= 3:
-        requests_of_0_3(cluster, make_home, command, ask)
-    if release.level >= 4:
-        requests_of_0_4(cluster, make_home, command, ask)
-    if release.level >= 5:
-        requests_of_0_5(cluster, make_home, command, ask)
-    if release.level >= 6:
-        requests_of_0_6(cluster, make_home, command, ask)
+    requests_of_0_2(cluster, make_home, command, as_integration, ask)
+    requests_of_0_3(cluster, make_home, command, ask)
+    requests_of_0_4(cluster, make_home, command, ask)
+    requests_of_0_5(cluster, make_home, command, ask)
+    requests_of_0_6(cluster, make_home, command, ask)
     return commands, requests
 
 
@@ -897,15 +869,14 @@ def test_wardpost_and_its_agent_answer_with_every_released_member(release, make_
     # `chat` draws a screen, and `agent` prints only the line "ready", which Home.start expects.
     covered = {label.removesuffix(" --as") for label in old_commands.labels()} | {"chat", "agent"}
     assert set(released_help.verbs(release, "wardpost")) - covered == set()
-    tables = release.source("agent/requests.c", "agent/service.c", "client/core/**/requests.c",
-                            "client/device/service.c")
+    tables = release.source("client/core/**/requests.c", "client/device/service.c")
     offered = set(re.findall(r'\{"([a-z-]+)", (?:do|wp)_\w+[,}]', tables))
     # An agent starts only in an enrolled home, so it always refuses `enrol`.
-    assert len(offered) >= MINIMUM[release]["requests"] and offered - old_requests.labels() <= {"enrol"}
+    assert len(offered) >= MINIMUM["requests"] and offered - old_requests.labels() <= {"enrol"}
     assert {f"event {name}" for name in ("message", "delete", "state", "stop")} <= old_requests.labels()
     without_json = {"delete", "lock", "pin", "stop", "send --as exits with 65"}
     assert old_commands.labels_without_members() == without_json
-    assert len(old_commands.types) >= MINIMUM[release]["wardpost"]
-    assert len(old_requests.types) >= MINIMUM[release]["agent"]
+    assert len(old_commands.types) >= MINIMUM["wardpost"]
+    assert len(old_requests.types) >= MINIMUM["agent"]
     assert old_commands.missing_from(commands) == []
     assert not (missing := old_requests.missing_from(requests)), "\n".join(missing)

@@ -3,23 +3,21 @@
 The release does the same work twice. A clean restart in between puts the first round into the routers' stored
 state, and the second round is only in their Raft logs. Each text ends with the name of its round.
 The people and their chain of covers are those of test_open_pages.py."""
-import os
-import signal
-
 import pytest
 
 from catchup import ROUTERS, check_digests
 from conftest import wait_until
 from disasters import connect, empty
-from enrolled import await_plan, found_in
+from enrolled import await_plan
 from paging import Pager
 from rawmqtt import new_id
 from screens import differences
 
 from . import test_history, test_homes
 from .test_open_pages import CHAIN, DEADLINE_S, Pages
-from .test_stored import LANES, by_lane, directory, mailbox, publish
-from .versions import ACT, CURRENT, HISTORY, V0_5, V0_6, only, restricted, stored_by, stored_since
+from .test_stored import LANES, assert_only_the_logs_have, by_lane, directory, mailbox, publish
+from .versions import (ACT, CURRENT, HISTORY, V0_5, V0_6, changes, recorded_by, restricted, served_level,
+                       stored_since)
 from .ward import PIN
 
 ROUNDS = ("stored", "logged")
@@ -45,10 +43,6 @@ def history_of(home):
         if row.get("caution", {}).get("code") == "written":
             del row["caution"]
     return screens
-
-
-def open_pages(home):
-    return {page["text"] for page in home.ask("overview")["pages"] if "open" in page["work"]}
 
 
 def each_round(*names):
@@ -85,8 +79,6 @@ class Killed(Pages):
         self.directory, self.until = directory(cluster), self.noor.ask("state")["until"]
         self.traces = {page: self.steps(page) for page in self.ids.values()}
         self.noor.stop()
-        for pid in [cluster.pid(router) for router in ROUTERS]:
-            os.kill(pid, signal.SIGKILL)
         cluster.stop_all("KILL")
         assert [cluster.stored_keys(router=router) for router in ROUTERS] == checkpoints
         self.store_homes()
@@ -149,7 +141,7 @@ class Killed(Pages):
     def leave_results(self, name):
         with Pager(self.cluster, *self.lab) as lab:
             # A routine page waits long for the plan, so the gateway has it for the STAT.
-            assert lab.page("sample received", "4711").code == 0
+            assert lab.page(f"{name} sample received", "4711").code == 0
         self.report(f"result waiting {name}", "4711", lane="stat", repeat_key=name)
         self.report(f"result taken {name}", lane="stat", link=name)
         act(self.ben, "take", f"result taken {name}")
@@ -201,19 +193,15 @@ class Killed(Pages):
     def assert_logs_are_ahead(self):
         cluster = self.cluster
         assert (ACT in cluster.stored_kinds()) == (self.level >= 6) and HISTORY in cluster.stored_kinds()
-        for router in ROUTERS:
-            assert cluster.stored_keys("queued stored", router)
-            assert not cluster.stored_keys("queued logged", router)
-        # An accepted message is in the logs of a majority.
-        logs = [found_in(cluster.dir / router / "data/log", "queued logged") for router in ROUTERS]
-        assert sum(map(bool, logs)) >= 2
+        assert all(cluster.stored_keys("queued stored", router) for router in ROUTERS)
+        assert_only_the_logs_have(cluster, "queued logged")
 
     def assert_homes_open_whole(self):
         """The cluster is down, so all of this comes from the stores."""
         for user, home in self.homes.items():
             home.start(CURRENT)
             shown = test_homes.unsorted(test_homes.screens(home))
-            assert restricted(shown, self.screens[user]) == self.screens[user]
+            assert not (changed := changes(shown, self.screens[user])), "\n".join(changed)
             home.stop()
 
     def assert_pages_escalate(self):
@@ -317,7 +305,7 @@ class Killed(Pages):
         self.assert_homes_open_whole()
         self.shift_clock(1000 * (DEADLINE_S + 1))
         self.cluster.start_all(CURRENT)
-        assert self.cluster.level() == self.level
+        assert self.cluster.level() == served_level(self.level)
         assert restricted(directory(self.cluster), self.directory) == self.directory
         self.assert_pages_escalate()
         self.assert_queues_arrive()
@@ -329,7 +317,7 @@ def killed(request, release):
     return Killed(request)
 
 
-@stored_since(V0_6)
+@stored_since(V0_5)
 def test_three_killed_routers_open_whole(release, killed):
     killed.by(Killed.store, "killed")
     assert killed.level == release.level
@@ -345,7 +333,7 @@ def store_at_level_5(killed):
     killed.store(founder=V0_5)
 
 
-@stored_by(V0_6)
+@recorded_by(V0_6)
 def test_a_cluster_that_stayed_at_level_5_opens_whole_and_is_raised(killed):
     """Release 0.5.0 made the cluster and its homes, and 0.6.0 has used them without `cluster upgrade`."""
     killed.by(store_at_level_5, "killed-level-5")
@@ -353,17 +341,11 @@ def test_a_cluster_that_stayed_at_level_5_opens_whole_and_is_raised(killed):
 
     killed.assert_opens_whole()
 
-    before = [open_pages(home) for home in killed.homes.values()]
-    killed.cluster.upgrade()
-    for home in killed.homes.values():
-        home.restart()  # A device learns of the level when it connects.
-        wait_until(lambda: "manages_sessions" in home.ask("state"), 30, "the new level")
-    assert [open_pages(home) for home in killed.homes.values()] == before
     killed.finish_pages()
     killed.assert_nothing_came_twice()
 
 
-@only(V0_6._replace(recorded=True))
+@recorded_by(V0_6)
 def test_a_backup_of_level_5_is_restored_and_raised(killed):
     killed.by(store_at_level_5, "killed-level-5")
     cluster, ann, ben = killed.cluster, killed.ann, killed.ben
@@ -372,9 +354,8 @@ def test_a_backup_of_level_5_is_restored_and_raised(killed):
 
     cluster.ctl("backup", "restore", killed.folder / "backup", timeout_s=120)
 
-    assert cluster.level() == 5
+    assert cluster.level() == CURRENT.level
     assert restricted(directory(cluster), killed.directory) == killed.directory
-    cluster.upgrade()
     for home in ann, ben:
         home.start(CURRENT)
     ann.send("%cardio", "restored", lane="stat")

@@ -9,7 +9,7 @@ from enrolled import await_plan, found_in
 from paging import Pager, outcome
 
 from .recordings import Left
-from .versions import CURRENT, LINK, REPORTS, V0_3, V0_4, V0_5, restricted, since, stored_since
+from .versions import CURRENT, LINK, REPORTS, V0_3, V0_4, V0_5, restricted, stored_since
 
 DEADLINE_S = 1200
 CHAIN = ("ben", "cem", "dee", "eve")
@@ -149,9 +149,8 @@ def test_open_and_overdue_stats_go_on_to_their_end(pages, signal):
     pages.shift_clock(1000 * (DEADLINE_S + 1))
     cluster.start_all(CURRENT)
     # Ann stays offline, so a cover can get the text only from a held key part.
-    # Dee keeps her released client, if it is built.
     for user in CHAIN:
-        pages.homes[user].start(None if user == "dee" else CURRENT)
+        pages.homes[user].start()
 
     # The deadline has moved each open page on by one step, and no other page.
     pages.await_overdue([*waiting, *escalating, unanswered, alarm])
@@ -287,47 +286,34 @@ def test_lists_links_and_forwards_go_on(release, pages, signal):
     assert found_in(cluster.dir, "CANARY") == []
 
 
-@since(V0_3)
-def test_open_stats_survive_a_rollback_and_keep_their_rules_after_the_upgrade(release, pages):
-    """At level 4 a STAT goes on to the fallback. One of level 3 ends its chain without it."""
+def test_open_stats_survive_a_rollback_and_the_upgrade(release, pages):
     pages.open()
     cluster = pages.cluster
-    cluster.ctl("policy", "set", "default_cover", "none")
-    cluster.ctl("alias", "add", "*", "eve")
 
     def restart(version):
         cluster.stop_all()
         cluster.start_all(version)
         assert cluster.level() == release.level
 
-    old = [pages.from_lab(lane="stat")]
+    stats = [pages.from_lab(lane="stat")]
     restart(CURRENT)
-    for policy in ("urgent_deadline_s", "stat_ring_hours") if release.level == 3 else ():
-        assert "feature level" in cluster.ctl("policy", "set", policy, "5", check=65).stderr
-    old.append(pages.from_lab(lane="stat"))
-    pages.answer("decline", "ben", old)
-    pages.assert_has_reached(old, 2)
+    stats.append(pages.from_lab(lane="stat"))
+    pages.answer("decline", "ben", stats)
+    pages.assert_has_reached(stats, 2)
 
     # The release opens what the current programs have stored, and carries on.
     restart(release)
-    pages.await_overdue(old)
-    pages.answer("decline", "cem", old)
-    pages.assert_has_reached(old, 3)
+    pages.await_overdue(stats)
+    pages.answer("decline", "cem", stats)
+    pages.assert_has_reached(stats, 3)
 
     restart(CURRENT)
+    for home in pages.homes.values():
+        home.stop()
+        home.start(CURRENT)
     cluster.upgrade()
-    cluster.ctl("policy", "set", "stat_ring_hours", "5")  # It returns when the shards have applied it.
-    new = pages.from_lab(lane="stat")
-    for user in "ben", "cem":
-        pages.answer("decline", user, [new])
-    pages.answer("decline", "dee", [*old, new])
-    of_level_3 = old if release.level == 3 else []
-    for page in of_level_3:
-        wait_until(lambda: pages.names(page, "no-cover-left"), 60, "the end of the chain")
-    for page in {*old, new} - set(of_level_3):
-        wait_until(lambda: pages.names(page, "passed-to-cover") == ["cem", "#icu", "eve"], 60, "the fallback")
-    pages.assert_has_reached(of_level_3, 3)
-
-    pages.answer("acknowledge", "ben", [*old, new])
-    assert [pages.acknowledged(page) for page in (*old, new)] == [("ben", "recipient")] * 3
+    pages.answer("decline", "dee", stats)
+    pages.assert_has_reached(stats, 4)
+    pages.answer("acknowledge", "ben", stats)
+    assert [pages.acknowledged(page) for page in stats] == [("ben", "recipient")] * 2
     pages.await_overdue([])

@@ -6,7 +6,6 @@ from .versions import CURRENT
 
 
 def test_a_released_home_survives_a_renewal(release, make_cluster, make_home, tmp_path):
-    """A home of 0.1.0 learns the CA's key at its next connection; later ones have stored it."""
     pki = Pki(tmp_path)
     pki.issue("root")
     pki.issue("leaf", "root")

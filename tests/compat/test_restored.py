@@ -7,14 +7,14 @@ from catchup import check_digests
 from conftest import wait_until
 from disasters import empty
 
-from .versions import CURRENT, V0_2, Cluster, Home, Version, stored_since
+from .versions import CURRENT, V0_2, Cluster, Home, Version, served_level, stored_since
 from .ward import Ward
 
 
 def test_a_released_client_keeps_its_store_and_carries_on(
-    release: Version, make_cluster: Callable[..., Cluster], make_home: Callable[..., Home], tmp_path: Path
+    release: Version, updated: Cluster, make_home: Callable[..., Home], tmp_path: Path
 ) -> None:
-    cluster = make_cluster(CURRENT)
+    cluster = updated
     old, new = make_home(release, cluster.link("old")), make_home(CURRENT, cluster.link("new"))
     cluster.ctl("backup", "create", tmp_path / "backup")
     old.stop()
@@ -62,7 +62,7 @@ def test_a_released_backup_and_journal_are_restored(release: Version, ward: Ward
     journal = cluster.ctl_json("backup", "restore", backup, "--secret-key", key, timeout_s=120)["journal"]
 
     assert (journal["replayed"], journal["held"], journal["forged"]) == (2, 0, 0)
-    assert cluster.level() == release.level
+    assert cluster.level() == served_level(release.level)
     ward.assert_directory_is(ward.before)
     assert ward.records[0] in cluster.ctl_json("audit", "show")
     cluster.ctl("audit", "verify", "--heads", cluster.dir / "audit-heads")
@@ -90,7 +90,7 @@ def test_a_released_survivor_is_recovered(
     cluster.ctl("cluster", "recover", "--lost", "router-2,router-3", "--apply", "--yes")
     cluster.up("--shards", "4")
     cluster.assert_node_runs("router-1", CURRENT)
-    assert cluster.level() == max(release.level, 2)
+    assert cluster.level() == release.level
     cluster.ctl("device", "release", "--all")
     ann.start()
     bob.start()

@@ -7,15 +7,18 @@ import shutil
 import pytest
 
 import rawmqtt
+from catchup import ROUTERS
 from conftest import Breach, wait_until
 from disasters import connect, empty
+from enrolled import found_in
 from rawmqtt import PUBACK, Closed, Device, new_id
 
-from .versions import CURRENT, RELEASES, V0_1, V0_2, V0_6, only, restricted, stored_since
+from .versions import CURRENT, SERVERS, V0_1, V0_2, V0_6, restricted, served_level, stored_since
 
 EXAMPLES = ("installed.yaml", "documented.yaml")
 LANES = ["stat", "urgent", "routine"]
 USER_PROPERTY = 0x26
+SIZES = {"TERM": (), "KILL": ("--routers", "3")}  # The cluster that each signal stops.
 INBOX, RECEIPTS, NOTICES = "wp/v1/inbox/#", "wp/v1/receipts/#", "wp/v1/notices/#"
 
 
@@ -51,17 +54,23 @@ def directory(cluster):
     found = {"policies": {row["policy"]: row["value"] for row in policies},
              "gateways": [(row["node"], row["key"], row["revoked"])
                           for row in cluster.admin("GET", "/v1/gateways")["gateways"]]}
-    for row in cluster.admin("GET", "/v1/teams")["teams"]:
+    for row in cluster.ctl_json("team", "list")["teams"]:
         found["#" + row["team"]] = cluster.admin("GET", f"/v1/teams/{row['team']}/members")["members"]
-    for row in cluster.admin("GET", "/v1/users")["users"]:
+    for row in cluster.ctl_json("user", "list")["users"]:
         user = cluster.admin("GET", f"/v1/users/{row['user']}/devices")
         devices = [(device["device"], device["locked"]) for device in user["devices"]]
         found[row["user"]] = (user["kind"], user["rules"], devices)
     return found
 
 
+def assert_only_the_logs_have(cluster, text):
+    """An accepted message is in the logs of a majority."""
+    assert not any(cluster.stored_keys(text, router) for router in ROUTERS)
+    assert sum(bool(found_in(cluster.dir / router / "data/log", text)) for router in ROUTERS) >= 2
+
+
 def store_queued_messages(left, signal):
-    left.cluster = cluster = left.make_cluster(left.release)
+    left.cluster = cluster = left.make_cluster(left.release, *SIZES[signal])
     left.logins = [cluster.add_person(name) for name in ("lab", "ann", "bob", "pump", "lost")]
     lab, ann, bob = left.logins[:3]
     cluster.ctl("team", "add", "icu")
@@ -98,16 +107,19 @@ def store_queued_messages(left, signal):
 @stored_since(V0_1)
 @pytest.mark.parametrize("signal", ["TERM", "KILL"])
 def test_a_data_directory_opens_whole(release, left, signal):
-    """After SIGTERM the state comes from the database; after SIGKILL the released log is replayed."""
+    """After SIGTERM the state comes from the database; after SIGKILL three routers replay their logs."""
     left.by(store_queued_messages, f"messages-{signal}", signal)
     cluster, before, taken, direct, to_team = left.cluster, left.before, left.taken, left.direct, left.to_team
     lab, ann, bob, pump, lost = left.logins
     if release.level >= 3 and signal == "TERM":
         blobs = cluster.dir.glob("router-1/data/state/*.blob")
         assert any(direct[-1][2] in path.read_bytes() for path in blobs)
+    if signal == "KILL" and release.recorded:  # A running router may have stored its state just then.
+        assert_only_the_logs_have(cluster, "team routine")
 
     cluster.start_all(CURRENT)
 
+    assert cluster.level() == served_level(release.level)
     after = directory(cluster)
     assert release.level > 1 or after["policies"]["direct_path"] == "off"
     after["policies"] = {name: after["policies"].get(name) for name in before["policies"]}
@@ -145,7 +157,7 @@ def trace(ward, message):
 
 
 def store_two_stats(ward, signal):
-    ward.open()
+    ward.open(*SIZES[signal])
     cluster, ann = ward.cluster, ward.ann
 
     def page():
@@ -176,6 +188,8 @@ def test_the_directory_traces_and_notices_open_whole(ward, signal):
     """Each STAT is open when the release stops, and ends under the current programs."""
     ward.by(store_two_stats, f"ward-{signal}", signal)
     cluster, ann, answered = ward.cluster, ward.ann, ward.answered
+    if signal == "KILL" and ward.release.recorded:
+        assert_only_the_logs_have(cluster, "Müller")
 
     cluster.start_all(CURRENT)
 
@@ -300,11 +314,8 @@ def example_configurations(release, playground, server, tmp_path):
 
     release.run("wardpostctl", "keygen", "cluster", tmp_path / "cluster.key")
     installed = release.source(f"deploy/examples/{server}.yaml")
-    if release == V0_1:
-        installed = installed.replace("@ROUTER_1_KEY@", release.new_curve_key(tmp_path / "router.key"))
-    else:
-        release.run("wardpostctl", "keygen", "certificate", tmp_path / "router-1.cert")
-        (tmp_path / "router-1.cert_secret").rename(tmp_path / "router.key")
+    release.run("wardpostctl", "keygen", "certificate", tmp_path / "router-1.cert")
+    (tmp_path / "router-1.cert_secret").rename(tmp_path / "router.key")
     installed = re.sub(r"@\w+_KEY@", lambda match: release.new_curve_key(tmp_path / match[0]), installed)
     for name in ("gateway.key", "gateway-1.key", "router-1.key"):
         release.new_curve_key(tmp_path / name)
@@ -326,8 +337,7 @@ def example_configurations_of_a_bridge(release, cluster, tmp_path):
 
 def store_configurations(left):
     left.cluster = left.make_cluster(left.release)
-    left.servers = left.release.servers()
-    for server in left.servers:
+    for server in SERVERS:
         folder = left.folder / server
         folder.mkdir()
         if server == "bridge":
@@ -339,11 +349,10 @@ def store_configurations(left):
     left.cluster.stop_all("TERM")
 
 
-@only(*RELEASES[:RELEASES.index(V0_6)], pytest.param(V0_6, marks=pytest.mark.recordable),
-      V0_6._replace(recorded=True))
+@stored_since(V0_6)
 def test_the_example_configurations_load(left):
     left.by(store_configurations, "configurations")
 
-    for server in left.servers:
+    for server in SERVERS:
         for name in EXAMPLES:
             CURRENT.run(f"wardpost-{server}", "--config", left.folder / server / name, "--check-config")

@@ -11,7 +11,7 @@ import pytest
 from conftest import need_program, run
 
 from . import released_help
-from .versions import CURRENT, SERVERS, V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, with_releases
+from .versions import CURRENT, SERVERS
 
 USAGE, CONFIG = 64, 78
 
@@ -32,25 +32,10 @@ SAMPLES = {
     "user import --layout": "Login=user", "user invite --layout": "Login=user",
     "alias import --layout": "Pager=alias",
 }
-# Lower bounds on what is found in each release, so that a broken pattern cannot pass for success.
-MINIMUM = {
-    V0_1: {"wardpostctl verbs": 54, "wardpostctl probes": 450, "wardpost verbs": 17, "wardpost probes": 160,
-           "router keys": 40, "gateway keys": 22, "metrics": 86, "policies": 12, "log events": 90},
-    V0_2: {"wardpostctl verbs": 77, "wardpostctl probes": 630, "wardpost verbs": 22, "wardpost probes": 160,
-           "router keys": 42, "gateway keys": 36, "metrics": 109, "policies": 21, "log events": 120},
-    V0_3: {"wardpostctl verbs": 107, "wardpostctl probes": 900, "wardpost verbs": 26, "wardpost probes": 180,
-           "router keys": 43, "gateway keys": 37, "bridge keys": 27, "metrics": 158, "policies": 22,
-           "log events": 145},
-    V0_4: {"wardpostctl verbs": 115, "wardpostctl probes": 980, "wardpost verbs": 29, "wardpost probes": 200,
-           "router keys": 44, "gateway keys": 37, "bridge keys": 42, "metrics": 175, "policies": 29,
-           "log events": 170},
-    V0_5: {"wardpostctl verbs": 119, "wardpostctl probes": 1100, "wardpost verbs": 29, "wardpost probes": 200,
-           "router keys": 44, "gateway keys": 38, "bridge keys": 42, "metrics": 182, "policies": 33,
-           "log events": 180},
-    V0_6: {"wardpostctl verbs": 121, "wardpostctl probes": 1100, "wardpost verbs": 32, "wardpost probes": 200,
+# Lower bounds on what is found in the release, so that a broken pattern cannot pass for success.
+MINIMUM = {"wardpostctl verbs": 121, "wardpostctl probes": 1100, "wardpost verbs": 32, "wardpost probes": 200,
            "router keys": 44, "gateway keys": 38, "bridge keys": 44, "metrics": 182, "policies": 34,
-           "log events": 180},
-}
+           "log events": 180}
 # What a verb needs besides its arguments. With these, no command starts a process or opens a connection.
 REQUIRED = {
     "playground up": ["--no-start", "--allow-volatile"],
@@ -142,12 +127,12 @@ def test_verbs_accept_their_flags(release, program, changed_statuses):
                 words = [*verb.split(), "--dry-run"]
             values = [SAMPLES.get(f"{verb} {flag}") or SAMPLES.get(flag) or sample(value)] if value else []
             commands.append([*words, flag, *values, *REQUIRED.get(f"{verb} {flag}", REQUIRED.get(flag, []))])
-    assert len(verbs) >= MINIMUM[release][f"{program} verbs"]
+    assert len(verbs) >= MINIMUM[f"{program} verbs"]
     assert changed_statuses(program, commands) == []
-    assert len(commands) >= MINIMUM[release][f"{program} probes"]
+    assert len(commands) >= MINIMUM[f"{program} probes"]
 
 
-@with_releases("program", {f"wardpost-{name}": first for name, first in {**SERVERS, "check": V0_1}.items()})
+@pytest.mark.parametrize("program", [f"wardpost-{name}" for name in (*SERVERS, "check")])
 def test_programs_without_verbs_accept_their_flags(release, program, changed_statuses):
     required = ["missing"] if program == "wardpost-check" else ["--config", "missing"]
     flags = released_help.flags(release, program)
@@ -172,10 +157,7 @@ def test_the_benchmark_accepts_its_scenarios_and_flags(release, changed_statuses
     login.chmod(0o600)
     values = {flag: [sample(value)] if value else [] for flag, value in flags.items()}
     values.update({"--dialect": ["generic"], "--login": [str(login)]})
-    if "--persons" in values:
-        values["--persons"] = ["all"]
-    if "--require" in values:
-        values["--require"] = ["failed:rate<0.001"]
+    values.update({"--persons": ["all"], "--require": ["failed:rate<0.001"]})
     commands += [["online", flag, *value, "--help"] for flag, value in values.items()]
     commands.append(["report", "missing", "-o", "page"])
     assert changed_statuses(program, commands) == []
@@ -189,7 +171,7 @@ def documented_keys(release, server):
     return {key: (kind, default) for key, kind, default in rows}
 
 
-@with_releases("server", SERVERS)
+@pytest.mark.parametrize("server", SERVERS)
 def test_configuration_keys_accept_their_values(release, make_cluster, server):
     """Tries each key with its default and the ends of its range. Required keys and lists are in the file."""
     # A bridge's check reads its credentials, which only a running cluster can issue.
@@ -198,7 +180,7 @@ def test_configuration_keys_accept_their_values(release, make_cluster, server):
     node = f"{server}-1"
     path = cluster.dir / node / f"{server}.yaml"
     original = path.read_text()
-    if server == "bridge" and release.level >= 6:  # A playground has no such rules.
+    if server == "bridge":  # A playground has no such rules.
         original += MAIL_RULES
         path.write_text(original)
 
@@ -206,7 +188,7 @@ def test_configuration_keys_accept_their_values(release, make_cluster, server):
         return version.run(f"wardpost-{server}", "--config", path, "--check-config", check=None).returncode
 
     keys, refused = documented_keys(release, server), []
-    assert len(keys) >= MINIMUM[release][f"{server} keys"] and status(CURRENT) == 0
+    assert len(keys) >= MINIMUM[f"{server} keys"] and status(CURRENT) == 0
     for key, (kind, default) in keys.items():
         values = re.findall(r"\d+|true|false", kind)
         if default != "*required*" and kind != "list":
@@ -236,10 +218,9 @@ def metric_surface(cluster, node):
 
 
 def test_metrics_pages_and_policies_exist(release, make_cluster):
-    old, new = (make_cluster(version, *["--bridge"] * ("bridge" in release.servers()))
-                for version in (release, CURRENT))
+    old, new = (make_cluster(version, "--bridge") for version in (release, CURRENT))
     documented = re.findall(r"^\| `(wardpost_\w+)", release.source("docs/**/metrics.md"), re.MULTILINE)
-    assert len(documented) >= MINIMUM[release]["metrics"]
+    assert len(documented) >= MINIMUM["metrics"]
     served = set()
     for node in old.nodes():
         (old_types, old_samples), (types, samples) = metric_surface(old, node), metric_surface(new, node)
@@ -249,7 +230,7 @@ def test_metrics_pages_and_policies_exist(release, make_cluster):
     assert set(documented) - served == set()
 
     policies = old.ctl_json("policy", "list")["policies"]
-    assert len(policies) >= MINIMUM[release]["policies"]
+    assert len(policies) >= MINIMUM["policies"]
     for row in policies:
         new.ctl("policy", "set", row["policy"], row["value"])
 
@@ -267,12 +248,12 @@ def test_log_event_names_exist(release, tmp_path):
     # A gateway never listens for nodes, so link-time optimisation drops the code of this event.
     names_of_router = {b"fabric_key_denied\0"}
     count, missing = 0, []
-    for program in (*(f"wardpost-{server}" for server in release.servers()), "wardpost"):
+    for program in (*(f"wardpost-{server}" for server in SERVERS), "wardpost"):
         old, new = (constants_of(version.program(program), tmp_path) for version in (release, CURRENT))
         offered = [name for name in names if b"\0" + name in old]
         if program == "wardpost-gateway":
             offered = [name for name in offered if name not in names_of_router]
         count += len(offered)
         missing += [(program, name) for name in offered if name not in new]
-    assert count >= MINIMUM[release]["log events"]
+    assert count >= MINIMUM["log events"]
     assert missing == []

@@ -9,13 +9,12 @@ import yaml
 from slapd import Slapd
 
 from .shapes import Shapes
-from .versions import CURRENT, V0_3, V0_5, restricted, since, stored_since
+from .versions import CURRENT, V0_3, V0_5, restricted, stored_since
 
 
 DAY_MS = 86400_000
 
 
-@since(V0_3)
 def test_a_directory_sync_keeps_its_settings_and_its_links(release, released, request, tmp_path):
     cluster, server = released, Slapd(tmp_path / "slapd")
     request.addfinalizer(server.stop)
@@ -23,14 +22,11 @@ def test_a_directory_sync_keeps_its_settings_and_its_links(release, released, re
                         mobile="4001", pager="4002")
     bob, cem = server.person("bob", "Bob Berg"), server.person("cem", "Cem Dunn")
     team = server.group("WP-ICU", ann, bob, cem)
-    attributes = dict(user="uid", name="cn", title="title", department="ou", phone="telephoneNumber")
-    settings = {"attributes": attributes}
-    if release.level >= 4:
-        attributes.update(ring_call="mobile", ring_text="pager")
-        settings.update(ring_text_route="pager")
+    attributes = dict(user="uid", name="cn", title="title", department="ou", phone="telephoneNumber",
+                      ring_call="mobile", ring_text="pager")
     path = server.settings(
         people_filter="(sn=*)", teams_filter="(cn=WP-*)", teams_prefix="WP-", deactivate_after="14d",
-        leave_percent=50, referrals="ignore", timeout_s=60, **settings)
+        leave_percent=50, referrals="ignore", timeout_s=60, attributes=attributes, ring_text_route="pager")
     path.write_text(yaml.safe_dump(json.loads(path.read_text())))
     rows = re.findall(r"^\| (`.*?) \|", release.source("docs/operator/directory.md"), re.MULTILINE)
     keys = re.findall(r"`(?:attributes)?\.?([a-z_]+)`", " ".join(rows))
@@ -56,9 +52,8 @@ def test_a_directory_sync_keeps_its_settings_and_its_links(release, released, re
     cluster.start_all(CURRENT)
 
     assert sync(new) == {}
-    if release.level >= 4:
-        (ring,) = cluster.ctl_json("ring", "list")["rings"]
-        assert (ring["call"]["target"], ring["text"]["target"]) == ("4001", "pager:4002")
+    (ring,) = cluster.ctl_json("ring", "list")["rings"]
+    assert (ring["call"]["target"], ring["text"]["target"]) == ("4001", "pager:4002")
     # Only the stored links tell that this is the same person, and that Bob was locked by a sync.
     server.replace(ann, mobile="4003")
     server.rename(ann, "uid=ann-smith")

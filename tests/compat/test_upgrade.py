@@ -6,12 +6,11 @@ import time
 from catchup import check_digests
 from conftest import run, wait_until
 from history import History
-from paging import Pager, outcome
 from rawmqtt import Device, new_id
 from sealing import enrol_on_the_wire, make_team
 from traffic import Receiver, compare, people, start_senders
 
-from .versions import CURRENT, V0_1, V0_2, below, since
+from .versions import CURRENT, V0_5
 
 ROUTERS = ["router-1", "router-2", "router-3"]
 GATEWAYS = ("gateway-1", "gateway-2")
@@ -99,7 +98,7 @@ class Alarms:
 
 
 class OpenStats:
-    """Two STATs of Noor's that are open throughout. Of their recipients, only Ada gets the current client."""
+    """Two STATs of Noor's that are open throughout. The devices update only after the level has risen."""
 
     def __init__(self, cluster, release, make_home):
         cluster.ctl("policy", "set", "stat_deadline_s", "3600")
@@ -115,7 +114,7 @@ class OpenStats:
         self.noor.start(CURRENT)
         for user, home in self.doctors.items():
             page = f"STAT for {user}"
-            home.start(CURRENT if user == "ada" else None)
+            home.start(CURRENT)
             home.online()
             assert home.await_text(page)["work"]["alert"] == "answer"
             home.ask("take", key=home.read(page))
@@ -134,7 +133,7 @@ def test_a_rolling_upgrade_under_load_loses_nothing(release, make_cluster, make_
     load.flows("before the upgrade")
     alarms = Alarms(cluster)
     alarms.send()
-    stats = OpenStats(cluster, release, make_home) if release.level >= 5 else None
+    stats = OpenStats(cluster, release, make_home)
 
     def switch(node, version):
         cluster.switch_node(node, version)
@@ -143,24 +142,16 @@ def test_a_rolling_upgrade_under_load_loses_nothing(release, make_cluster, make_
         assert cluster.level() == release.level
 
     def assert_level_is_held_by(node):
-        if release.level < CURRENT.level:
-            assert node in cluster.ctl("cluster", "upgrade", check=REFUSED).stderr
-        else:
-            cluster.ctl("cluster", "upgrade")
+        assert node in cluster.ctl("cluster", "upgrade", check=REFUSED).stderr
         assert cluster.level() == release.level
 
     def back_up():
         """Chunks and traces come from the leaders of all shards, whichever version they run."""
         backup = tmp_path / "backup"
-        if release == V0_1:
-            refused = run("wardpostctl", "--dir", cluster.dir, "backup", "create", backup, check=REFUSED)
-            assert "cluster upgrade" in refused.stderr
-        else:
-            run("wardpostctl", "--dir", cluster.dir, "backup", "create", backup, check=0)
-            release.run("wardpostctl", "backup", "verify", backup)
-            wait_until(lambda: not cluster.admin("POST", "/v1/messages", {})["missing_shards"], 30, "traces")
-        if release.level >= 4:
-            wait_until(lambda: cluster.ctl("report", check=None).returncode == 0, 30, "the report")
+        run("wardpostctl", "--dir", cluster.dir, "backup", "create", backup, check=0)
+        release.run("wardpostctl", "backup", "verify", backup)
+        wait_until(lambda: not cluster.admin("POST", "/v1/messages", {})["missing_shards"], 30, "traces")
+        wait_until(lambda: cluster.ctl("report", check=None).returncode == 0, 30, "the report")
 
     switch("router-1", CURRENT)
     back_up()
@@ -182,8 +173,7 @@ def test_a_rolling_upgrade_under_load_loses_nothing(release, make_cluster, make_
     load.flows("at the new level")
     alarms.send()
     load.stop_sending()
-    if stats:
-        stats.judge()
+    stats.judge()
     check_digests(cluster)
 
     # A crash makes every router replay entries of both levels.
@@ -199,51 +189,9 @@ def test_a_new_cluster_starts_at_the_highest_level(make_cluster):
     assert make_cluster(CURRENT).level() == CURRENT.level
 
 
-@below(3)
-def test_pages_and_aliases_wait_for_the_upgrade(released):
-    cluster = released
-    cluster.stop_all()
-    cluster.start_all(CURRENT)
-    login, _ = cluster.provision({"lab": ["bridge"], "desk": ["screen"]}).items()
-    for words in (("alias", "add", "4711", "desk"), ("alias", "list"), ("user", "watch", "lab", "10m")):
-        assert "feature level" in cluster.ctl(*words, check=REFUSED).stderr
-    with Pager(cluster, *login) as lab:
-        assert outcome(lab.page("K 6.8", "desk")) == lab.ask("resolve", to=["desk"]) == "feature-level"
-        cluster.upgrade()
-        cluster.ctl("alias", "add", "4711", "desk")
-        wait_until(lambda: lab.page("K 6.8", "4711", repeat_key="1").user("wp-to") == "desk", 30, "a page")
-
-
-@below(3)
-def test_settings_of_later_levels_wait_for_the_upgrade(release, released, tmp_path):
-    cluster = released
-    cluster.stop_all()
-    cluster.start_all(CURRENT)
-    # A node of 0.1.0 could not use these.
-    for endpoint in ("tcp://localhost:9", "tcp://[::1]:9") if release == V0_1 else ():
-        refused = cluster.ctl("node", "add", "router-9", "--endpoint", endpoint, "--key", "x" * 40, check=65)
-        assert "feature level" in refused.stderr
-    assert "feature level" in cluster.ctl("directory", "sync", check=REFUSED).stderr
-    refusal = cluster.admin("POST", "/v1/users/ann/profile", {"phone": "4711"}, check=409)
-    assert refusal["error"] == "feature-level"
-    assert "feature level" in cluster.ctl("team", "phone", "icu", "4711", check=REFUSED).stderr
-    assert "feature level" in cluster.ctl("policy", "set", "idle_lock_s", "60", check=REFUSED).stderr
-    if release != V0_1:
-        (tmp_path / "staff.csv").write_text("user,name,phone\nzoe,Zoe,4711\n")
-        assert "ignoring the phone column" in cluster.ctl("user", "import", tmp_path / "staff.csv").stderr
-
-
-def test_a_released_gateway_is_refused_after_the_upgrade(release, released, higher):
-    cluster = released
-    assert cluster.level() == release.level
-    cluster.stop_all()
-    cluster.start_all(higher)
-    assert cluster.level() == release.level
-    upgraded = cluster.ctl_json("cluster", "upgrade")
-    assert (upgraded["before"], upgraded["feature_level"]) == (release.level, higher.level)
-
+def assert_gateway_is_refused(cluster, version):
     cluster.kill("gateway-1", "TERM")
-    command = [release.program("wardpost-gateway"), "--config", cluster.dir / "gateway-1/gateway.yaml"]
+    command = [version.program("wardpost-gateway"), "--config", cluster.dir / "gateway-1/gateway.yaml"]
     with subprocess.Popen(command, stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as gateway:
         try:
             wait_until(lambda: "event=fabric_hello_refused" in cluster.log("router-1"), 30, "the refusal")
@@ -254,22 +202,31 @@ def test_a_released_gateway_is_refused_after_the_upgrade(release, released, high
     cluster.start("gateway-1")
 
 
-@since(V0_2)
-def test_a_released_router_does_not_start_on_data_of_a_higher_level(release, make_cluster, higher):
-    cluster = make_cluster(higher)
+def test_a_released_gateway_is_refused_after_the_upgrade(release, updated):
+    cluster = updated
+    assert cluster.level() == release.level
+    upgraded = cluster.ctl_json("cluster", "upgrade")
+    assert (upgraded["before"], upgraded["feature_level"]) == (release.level, CURRENT.level)
+    assert_gateway_is_refused(cluster, release)
+
+
+def test_servers_from_before_the_release_are_refused(updated):
+    V0_5.build()
+    assert_gateway_is_refused(updated, V0_5)
+
+
+def test_a_released_router_does_not_start_on_data_of_a_higher_level(release, make_cluster):
+    cluster = make_cluster(CURRENT)
     cluster.add_user("ann")
     cluster.kill("router-1", "TERM")
     refused = release.run("wardpost-router", "--config", cluster.dir / "router-1/router.yaml", check=None)
-    assert refused.returncode > 0 and f"level {higher.level}" in refused.stderr, refused
+    assert refused.returncode > 0 and f"level {CURRENT.level}" in refused.stderr, refused
     cluster.start("router-1")
     assert [row["user"] for row in cluster.ctl_json("user", "list")["users"]] == ["ann"]
 
 
 def test_a_cluster_founded_by_both_versions_starts_at_the_released_level(release, make_cluster, request):
     cluster = make_cluster(CURRENT, "--routers", "3", start=False)
-    settings = cluster.dir / ROUTERS[2] / "router.yaml"
-    if release == V0_1:
-        settings.write_text(settings.read_text().replace("  direct_path: true\n", ""))  # A later key.
     for router, version in zip(ROUTERS, [CURRENT, CURRENT, release]):
         command = [version.program("wardpost-router"), "--config", cluster.dir / router / "router.yaml"]
         process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL)

@@ -7,6 +7,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+from signal import SIGKILL
 from typing import NamedTuple
 
 import pytest
@@ -15,6 +16,7 @@ from conftest import BUILD, ROOT, Playground, TimedOut, run, unavailable, wait_u
 from enrolled import Agent
 from pki import tls_address
 
+IS_RECORDING = "WP_RECORD" in os.environ  # Set by tools/record-released.
 NO_HISTORY = 3  # An exit status of tools/build-released.
 
 
@@ -44,9 +46,6 @@ class Version(NamedTuple):
         assert paths, f"release {self.name} has none of {patterns}"
         return "".join(path.read_text() for path in paths)
 
-    def servers(self):
-        return [server for server, first in SERVERS.items() if self.level >= first.level]
-
     def new_curve_key(self, path):
         """Makes a key pair, and returns its public key."""
         return json.loads(self.run("wardpostctl", "keygen", "curve", path, "--json").stdout)["public"]
@@ -60,43 +59,33 @@ V0_5 = Version("0.5.0", ROOT / "build/released-0.5.0", 5)
 V0_6 = Version("0.6.0", ROOT / "build/released-0.6.0", 6)
 RELEASES = [V0_1, V0_2, V0_3, V0_4, V0_5, V0_6]
 LATEST = RELEASES[-1]
-CURRENT = Version("current", BUILD, 6)
-SERVERS = {"router": V0_1, "gateway": V0_1, "bridge": V0_3}  # with the first release that has each
+CURRENT = Version("current", BUILD, 7)
+SERVERS = ("router", "gateway", "bridge")
 # Tags of router/state/tables/keys.h, which never change.
 LINK, REPORTS, HISTORY, SIGN_INS, PACK, ACT = 48, 49, 50, 51, 53, 54
 
 
-def only(*releases):
-    """Limits a test that uses the fixture `release` to these."""
-    return pytest.mark.parametrize("release", releases, indirect=True,
+def with_recordings(releases, programs):
+    versions = [*(pytest.param(release, marks=pytest.mark.recordable) for release in programs),
+                *(release._replace(recorded=True) for release in releases)]
+    return pytest.mark.parametrize("release", versions, indirect=True,
                                    ids=lambda version: version.name + "-recorded" * version.recorded)
 
 
-def since(first):
-    """Limits a test to the releases that have a feature."""
-    return only(*RELEASES[RELEASES.index(first):])
-
-
-def stored_by(*releases):
-    """The same for a test that uses `Left.by`. It also runs on the recordings of these releases."""
-    programs = [pytest.param(release, marks=pytest.mark.recordable) for release in releases]
-    return only(*programs, *(release._replace(recorded=True) for release in releases))
+def recorded_by(*releases):
+    """Runs a test that uses `Left.by` on these releases' recordings. Their programs run only to record."""
+    return with_recordings(releases, releases if IS_RECORDING else [])
 
 
 def stored_since(first):
-    return stored_by(*RELEASES[RELEASES.index(first):])
+    """The same for each release from `first` on. The latest one's programs also run in the full suite."""
+    releases = RELEASES[RELEASES.index(first):]
+    return with_recordings(releases, releases if IS_RECORDING else [LATEST])
 
 
-def below(level):
-    """Limits a test to the releases that lack a feature level."""
-    return only(*(release for release in RELEASES if release.level < level))
-
-
-def with_releases(name, firsts):
-    """Gives a test the parameter `name`: each key of `firsts`, with each release since the key's value."""
-    pairs = [pytest.param(release, key, id=f"{release.name}-{key}")
-             for key, first in firsts.items() for release in RELEASES[RELEASES.index(first):]]
-    return pytest.mark.parametrize(("release", name), pairs, indirect=["release"])
+def served_level(stored):
+    """The level at which the current programs serve data that was stored at this level."""
+    return stored if stored >= LATEST.level else CURRENT.level
 
 
 def combined(name, tree, control, servers, level):
@@ -136,9 +125,13 @@ class Cluster(Playground):
         self.ctl("cluster", "await-safe", timeout_s=90)
 
     def stop_all(self, signal="TERM"):
-        for node, row in self.status().items():
-            if row["pid"]:
+        running = {node: row["pid"] for node, row in self.status().items() if row["pid"]}
+        for node, pid in running.items():
+            if signal == "KILL":  # All at once, as when the power fails.
+                os.kill(pid, SIGKILL)
+            else:
                 self.kill(node, signal)
+        wait_until(lambda: not any(row["pid"] for row in self.status().values()), 30, "the end of every node")
 
     def start_all(self, version):
         self.use(version)
@@ -147,8 +140,7 @@ class Cluster(Playground):
             self.assert_node_runs(node, version)
 
     def upgrade(self):
-        """Raises the feature level, if the current build has a higher one. Routers notice only after a moment
-        that an older node has left."""
+        """Raises the feature level. Routers notice only after a moment that an older node has left."""
         wait_until(lambda: self.ctl("cluster", "upgrade", check=None).returncode == 0, 30, "cluster upgrade")
         wait_until(lambda: self.level() == CURRENT.level, 30, "the new level")
 
@@ -261,6 +253,15 @@ def json_values(text):
         values.append(value)
         text = text[end:].lstrip()
     return values
+
+
+def changes(new, old, path=""):
+    """Describes each value of `old` that `new` lacks or has changed."""
+    if isinstance(new, dict) and isinstance(old, dict):
+        return [line for name in old for line in changes(new.get(name), old[name], f"{path}/{name}")]
+    if isinstance(new, list) and isinstance(old, list) and len(new) == len(old):
+        return changes(dict(enumerate(new)), dict(enumerate(old)), path)
+    return [] if new == old else [f"{path} is {new!r}, was {old!r}"]
 
 
 def restricted(new, old):

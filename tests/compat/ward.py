@@ -23,10 +23,12 @@ class Ward(Left):
             self.service = PushService(self.folder)
             request.addfinalizer(self.service.close)
 
-    def open(self):
+    def open(self, *options):
+        """The options are those of `playground up`."""
         release, service, folder = self.release, self.service, self.folder
         release.run("wardpostctl", "keygen", "push", folder / "push.key")
-        self.cluster = cluster = self.make_cluster(release, settings={"gateway-1": service.settings()})
+        settings = {"gateway-1": service.settings()}
+        self.cluster = cluster = self.make_cluster(release, *options, settings=settings)
 
         self.lab, self.desk = cluster.add_person("lab"), cluster.add_person("desk")
         self.spare = ("lab/spare", cluster.add_device("lab/spare"))
@@ -121,7 +123,7 @@ class Ward(Left):
         return {"end of the shift": noor["devices"][0]["until_ms"], "barred": ida["barred_ms"]}
 
     def level_4_directory(self):
-        rings, teams = self.cluster.ctl_json("ring", "list"), self.cluster.admin("GET", "/v1/teams")
+        rings, teams = self.cluster.ctl_json("ring", "list"), self.cluster.ctl_json("team", "list")
         return {"rings": {(row["address"], kind): row[kind]["target"]
                           for row in rings["rings"] for kind in ("call", "text") if row[kind]},
                 "team names": {row["team"]: row.get("name") for row in teams["teams"]}}
@@ -137,7 +139,10 @@ class Ward(Left):
     def directory(self):
         """What the admin routes report, without the members that change by themselves."""
         def rows(route, *names):
-            found = self.cluster.admin("GET", f"/v1/{route}")[route.rpartition("/")[2]]
+            # One router lists only the shards that it leads.
+            answer = (self.cluster.ctl_json(route[:-1], "list") if route in ("users", "teams") else
+                      self.cluster.admin("GET", f"/v1/{route}"))
+            found = answer[route.rpartition("/")[2]]
             return sorted(([row.get(name) for name in names] for row in found), key=lambda row: row[0])
 
         users = rows("users", "user", "created_ms", "state", "name", "title", "department", "cover", "phone",

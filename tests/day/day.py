@@ -218,11 +218,10 @@ class Day:
         self.evening.wait(seconds / 20)
         with hospital.outage():
             servers.upgrade_all()
-            servers.upgrade()
-        hospital.note("cluster upgraded", f"to feature level {servers.level()}")
+        hospital.note("servers upgraded", f"at feature level {servers.level()}")
         self.equip()
         self.begin_threads()
-        # Two terminals stay on the release until noon.
+        # Two terminals stay on the release until noon, and the level rises after them.
         terminals = [phone for phone in hospital.terminals() if phone.user not in AT_DESKS]
         late = random.Random(self.seed).sample(terminals, 2)
         for phone in [phone for phone in hospital.phones.values() if phone not in late]:
@@ -242,6 +241,8 @@ class Day:
             for phone in late:
                 hospital.update_phone(phone)
             with self.machines:  # The rules that count time can judge only a spell without outages.
+                servers.upgrade()
+                hospital.note("cluster upgraded", f"to feature level {servers.level()}")
                 self.evening.wait(SHIFT_S + ACT_S)
         for event in self.step_clocks, noon, self.restore:
             if not self.evening.wait(quarter_s):
