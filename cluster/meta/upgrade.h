@@ -8,7 +8,9 @@
 
 #include "cluster/meta/overview.h"
 
+#ifndef WP_UPGRADE_DAY_S /* tests/rolling.cmake shortens it. */
 #define WP_UPGRADE_DAY_S (UINT64_C(24) * 3600)
+#endif
 
 struct wp_upgrade_servers {
     uint32_t count; /* Of those that are absent, or not known to run this release. */

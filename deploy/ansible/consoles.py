@@ -126,7 +126,8 @@ class ConsoleSteps(Step):
 
     def serve_console(self, console: str, *paths: Path) -> None:
         unit = f"wardpost-{console}"
-        state = attempt("systemctl", "is-active", f"{unit}-tunnel").stdout  # An earlier release may have left it.
+        # An earlier release may have left a tunnel running.
+        state = attempt("systemctl", "is-active", f"{unit}-tunnel").stdout
         if state.startswith("activ") and self.change(f"stop {unit}-tunnel"):
             run("systemctl", "stop", f"{unit}-tunnel")
         self.serve(unit, Path("/etc/default", unit), Path("/usr/bin/wardpostctl"), *paths)

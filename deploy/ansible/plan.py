@@ -593,24 +593,24 @@ class Planner:
         if not self.site["auto_upgrade"] and not is_held and self.all_reached("router"):
             self.add_verb("policy set auto_upgrade", "off")
         elif self.site["auto_upgrade"] and is_held:
-            self.notes.append("The feature level stays held. To let it rise by itself, run wardpostctl policy "
-                              "set auto_upgrade on.")
+            self.notes.append("The feature level stays held. To let it rise by itself, run "
+                              "wardpostctl policy set auto_upgrade on.")
         if self.number("feature_level", self.site["serving_floor"], highest) > level:
             if not all(node.facts for node in self.nodes):
                 raise Refusal("The feature level can be raised only while every machine can be reached.")
             self.add_verb("cluster upgrade")
         elif level < highest and self.site["auto_upgrade"] and not is_held:
-            self.notes.append(f"The feature level rises to {highest} by itself, in a day at the earliest, which "
-                              "ends any rollback. wardpostctl cluster status says what it waits for.")
+            self.notes.append(f"The feature level rises to {highest} by itself, in a day at the earliest, "
+                              "which ends any rollback. wardpostctl cluster status says what it waits for.")
 
     def plan_downtime(self) -> None:
         """Servers of this release refuse those of a cluster below the serving floor, and raise its level."""
         self.check_members()
         if not self.flag("downtime"):
-            raise Refusal(f"The cluster is at feature level {self.cluster['feature_level']}, so all its servers "
-                          "must stop for this upgrade, and nobody can be paged for some minutes. It cannot be "
-                          "rolled back, and every client must be updated. Read docs/operator/upgrade.md, tell "
-                          "the wards, and then pass -e downtime=true.")
+            raise Refusal(f"The cluster is at feature level {self.cluster['feature_level']}, so all its "
+                          "servers must stop for this upgrade, and nobody can be paged for some minutes. "
+                          "It cannot be rolled back, and every client must be updated. Read "
+                          "docs/operator/upgrade.md, tell the wards, and then pass -e downtime=true.")
         if not all(node.facts for node in self.nodes):
             raise Refusal("The servers are stopped only while every machine can be reached.")
         servers = [node for role in ("router", "gateway", "bridge") for node in self.of_role(role)

@@ -487,3 +487,12 @@ def shared(shared_playground):
 def unique():
     """unique("alice") -> "alice-17": a name that no other test of the session uses."""
     return lambda name: f"{name}-{next(_numbers)}"
+
+
+@pytest.fixture
+def next_control(tmp_path):
+    """wardpostctl with the servers of the next release (tests/rolling.cmake) beside it."""
+    for name in ["wardpost-router", "wardpost-gateway"]:
+        shutil.copy2(BUILD / "next" / name, tmp_path / name)
+    shutil.copy2(BIN / "wardpostctl", tmp_path / "wardpostctl")
+    return tmp_path / "wardpostctl"

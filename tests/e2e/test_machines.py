@@ -129,7 +129,7 @@ def test_a_pilot_grows_to_three_copies_under_load(make_playground, tmp_path):
     assert "cannot be lowered" in cluster.ctl("cluster", "replicate", "1", check=REFUSED).stderr
     status = cluster.ctl("cluster", "status").stdout
     version = cluster.ctl("--version").stdout.split()[1]
-    assert status.count(f" {version}\n") == 4 and "\nFeature level 6\n" in status
+    assert status.count(f" {version}\n") == 4 and "\nFeature level 7\n" in status
     assert "if router-1 ever loses its disk" in status and "no device can connect" not in status
     assert "cluster admit" in cluster.ctl("node", "drain", "router-1", check=REFUSED).stderr
 

@@ -10,8 +10,7 @@ from conftest import ROOT, run
 NAMES = ("install", "by-hand", "helpdesk-by-hand", "machines-by-hand", "people", "import-staff", "teams",
          "integrations", "pins", "locked-out", "device-retention", "lost-phone", "leavers", "enrolment-ca",
          "maintenance", "patch-day", "debian-upgrade", "restart", "machines", "certificates", "upgrade",
-         "runbooks/full-disk", "runbooks/damaged-disk", "runbooks/replicas-differ",
-         "../reference/older-releases")
+         "runbooks/full-disk", "runbooks/damaged-disk", "runbooks/replicas-differ")
 PAGE = "".join((ROOT / f"docs/operator/{name}.md").read_text() for name in NAMES)
 KEYS = (ROOT / "docs/reference/configuration.md").read_text()
 

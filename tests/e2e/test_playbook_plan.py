@@ -23,6 +23,7 @@ class Site:
         self.folder, self.installed = folder, names.split()
         self.hosts = folder / "wardpost-cluster/hosts.json"
         self.more, self.allowed, self.others = "", {}, []
+        self.auto_upgrade = "on"
         self.facts = {}  # What differs on some machines.
         self.init(names)
         site = json.loads(self.hosts.read_text())["all"]["vars"]["wardpost_site"]
@@ -30,7 +31,7 @@ class Site:
         for name in ("tools", "router", "gateway", "bridge"):
             (folder / f"wardpost-{name}_{self.version}_amd64.deb").touch()
         self.cluster = {
-            "cluster_id": site["id"], "roster_version": 1, "replication": copies, "feature_level": 3,
+            "cluster_id": site["id"], "roster_version": 1, "replication": copies, "feature_level": 7,
             "nodes": [{"node": name, "state": "active"} for name in self.names if "router" in name],
             "gateways": [{"node": name, "revoked": False} for name in self.names if "gateway" in name]}
 
@@ -51,7 +52,8 @@ class Site:
                  "consoles": consoles(allowed=self.allowed), "boot_id": name, "encrypts_backups": False,
                  "architecture": "x86_64", "raft": []}
         if old and role == "router":
-            facts.update(cluster=self.cluster, policies={"default_cover": self.last_resort},
+            policies = {"default_cover": self.last_resort, "auto_upgrade": self.auto_upgrade}
+            facts.update(cluster=self.cluster, policies=policies,
                          bridges=[name for name in self.installed if "bridge" in name])
         facts.update(self.facts.get(name, {}))
         return {"item": name, "rc": 0, "stdout": json.dumps(facts)}
@@ -63,10 +65,11 @@ class Site:
         survey = [{"item": name, "msg": "down"} if name in down else self.survey(name) for name in self.names]
         survey += self.others
         request = {"hosts_file": str(self.hosts), "survey": survey, "check": False, "packages": "",
-                   "remove": "", "rejoin": "", "patch": "", "copies": "", "feature_level": "", **variables}
+                   "remove": "", "rejoin": "", "patch": "", "copies": "", "feature_level": "",
+                   "downtime": "", **variables}
         plan = json.loads(check_output([sys.executable, ROOT / "deploy/ansible/plan.py"],
                                        input=json.dumps(request).encode()))
-        self.steps, self.uploads = plan.get("steps"), plan.get("uploads")
+        self.steps, self.uploads, self.notes = plan.get("steps"), plan.get("uploads"), plan.get("notes")
         return plan.get("refusal") or "\n".join(step["title"] for step in plan["steps"])
 
 
@@ -85,8 +88,7 @@ def test_init_prints_the_command_and_no_harmful_advice(tmp_path):
     ({"remove": "ruoter-1"}, "does not know"),
     ({"copies": "2"}, "must be 3 or 5"),
     ({"copies": "5"}, "need 5 routers"),
-    ({"feature_level": "yes"}, "must be 6"),
-    ({"feature_level": 4, "down": "gateway-2"}, "gateway-2 was not reached"),
+    ({"feature_level": "yes"}, "must be 6 or 7"),
     ({"patch": "router-1"}, "must be true or false"),
     ({"patch": True, "down": "gateway-2"}, "only while all of them can be reached"),
     ({"rejoin": "gateway-1"}, "not a router of the inventory"),
@@ -106,6 +108,40 @@ def test_a_stale_or_foreign_directory_is_refused(tmp_path):
     assert "is newer than" in site.plan()
     site.cluster["cluster_id"] = "0" * 16
     assert "another cluster" in site.plan()
+
+
+def test_a_cluster_below_the_serving_floor_is_stopped_only_when_asked(tmp_path):
+    site = Site(tmp_path, FIRST + " bridge-1")
+    site.cluster["feature_level"] = 5
+    old = {role: {"packages": dict.fromkeys(("wardpost-tools", f"wardpost-{role}"), "0.5.0")}
+           for role in ("router", "gateway", "bridge")}
+    site.facts = {name: old[name[:-2]] for name in site.names}
+    assert "-e downtime=true" in site.plan()
+    assert "every machine can be reached" in site.plan(downtime="true", down="gateway-2")
+
+    site.plan(downtime="true")
+
+    steps = [(step["action"], step["host"]) for step in site.steps]
+    stops, starts = ([host for action, host in steps if action == wanted] for wanted in ("command", "start"))
+    assert stops == site.names[::-1] and starts == site.names
+    assert steps[:6] == [("command", host) for host in stops]
+    assert steps[-7:] == [*(("start", host) for host in starts), ("await_safe", "router-1")]
+    assert {host for _, host in steps[6:-7]} == set(site.names)
+
+
+def test_the_level_is_raised_on_request_and_held_by_the_inventory(tmp_path):
+    site = Site(tmp_path)
+    site.cluster["feature_level"] = 6
+    steps = site.plan()
+    assert "stop" not in steps and "upgrade" not in steps and "rises to 7 by itself" in str(site.notes)
+    assert "cluster upgrade" in site.plan(feature_level=7)
+    assert "gateway-2 was not reached" in site.plan(feature_level=7, down="gateway-2")
+
+    site.more = "auto_upgrade: false\n"
+    site.init(FIRST)
+    assert "policy set auto_upgrade" in site.plan()
+    site.auto_upgrade = "off"
+    assert "auto_upgrade" not in site.plan() and "rises" not in str(site.notes)
 
 
 def test_a_dead_router_stops_restarts_but_not_its_replacement(tmp_path):

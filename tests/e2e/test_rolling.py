@@ -2,23 +2,9 @@
 
 The next release is a build of the present sources that speaks one feature level more (tests/rolling.cmake).
 """
-import shutil
-
-import pytest
-
-from conftest import BIN, BUILD
 from traffic import Receiver, await_progress, compare, finish_all, people, start_senders
 
 NODES = ["router-1", "router-2", "router-3", "gateway-1"]
-
-
-@pytest.fixture
-def next_control(tmp_path):
-    """wardpostctl with the servers of the next release beside it."""
-    for name in ["wardpost-router", "wardpost-gateway"]:
-        shutil.copy2(BUILD / "next" / name, tmp_path / name)
-    shutil.copy2(BIN / "wardpostctl", tmp_path / "wardpostctl")
-    return tmp_path / "wardpostctl"
 
 
 def test_restart_node_by_node_into_the_next_release(make_playground, next_control):

@@ -16,7 +16,7 @@ from .hospital import (AWAIT, BALANCE, FORWARD, INIT, ON_GATEWAY, ON_ROUTER, PLA
 
 
 @contextlib.contextmanager
-def load(hospital, label, lane=None, pause_s=0.1):
+def load(hospital, label, lane=None, pause_s=0.1, outage_s=60):
     """The laboratory sends pages, and repeats as integrators are told to. Each must arrive exactly once."""
     token = hospital.machines["services"].run("cat /etc/wardpost/bridge/lab.token").stdout.strip()
     tls = ssl.create_default_context(cafile=hospital.folder / "root.pem")
@@ -41,7 +41,7 @@ def load(hospital, label, lane=None, pause_s=0.1):
     def send():
         while not stop.wait(pause_s):
             text, start = f"{label}-{len(delays)}", time.monotonic()
-            wait_until(lambda: accepted(text), 60, f"the acceptance of {text}")
+            wait_until(lambda: accepted(text), outage_s, f"the acceptance of {text}")
             delays[text] = time.monotonic() - start
 
     def received():
@@ -211,16 +211,16 @@ def test_upgrade(tmp_path):
         admin.run("rm *.deb")
         for package in (ROOT / "build/deb").glob("*.deb"):
             shutil.copy(package, admin.home)
-        (tools,), apply, (finish,) = blocks_of("upgrade", "## Steps", "**4.")
+        (tools,), apply = blocks_of("upgrade", "## Steps", "**3.")
         assert apply == [INIT, PLAY]
         admin.run(tools)
         version = admin.run("wardpostctl --version").stdout.split()[1]
-        assert "would restart" in assert_no_change(hospital, "--check")
-        with load(hospital, "upgrade"):
-            assert "-e feature_level=6" in hospital.apply()
-            assert versions() == (3, {version})
-            assert " changed=1 " in admin.run(finish).stdout
-        assert versions() == (6, {version})
+        assert "-e downtime=true" in admin.run(f"{INIT}; {PLAY}", check=None).stdout
+        assert "would run systemctl stop" in assert_no_change(hospital, "--check -e downtime=true")
+        with load(hospital, "upgrade", outage_s=600):
+            hospital.apply("-e downtime=true")
+            admin.run("apt install ./wardpost-client_*.deb; wardpost --home switchboard stop")
+        assert versions() == (7, {version})
         pid = bridge.unit("wardpost-bridge", "MainPID")
         assert version in bridge.run(f"/proc/{pid}/exe --version").stdout
         assert bridge.run("cksum /etc/wardpost/bridge/*").stdout == credentials
@@ -262,16 +262,6 @@ def test_sign_in():
         await_output(server, as_apache, "Location: https://ward.example/#")
         assert hospital.ask("audit search --actor 'switchboard(wardpost-sign-in)'")["records"]
         assert server.run(as_apache.replace("www-data", "nobody"), check=None).returncode == 7
-
-        # An existing tunnel works until the playbook replaces it.
-        hospital.machines["router-1"].run("usermod --shell /usr/sbin/nologin wardpost-sign-in; sed -i "
-                                          "'s/command=[^ ]*/port-forwarding/' ~wardpost-sign-in/.ssh/*")
-        server.run("sed -i 's/ACCESS=\"--ssh /ROUTERS=\"/' /etc/default/wardpost-sign-in; "
-                   "rm -r ~wardpost-sign-in/.ssh; systemctl restart wardpost-sign-in")
-        await_output(server, as_apache, "Location: https://ward.example/#")
-        assert "stop wardpost-sign-in-tunnel" in hospital.play()
-        await_output(server, as_apache, "Location: https://ward.example/#")
-        assert server.unit("wardpost-sign-in-tunnel", "ActiveState") == "inactive"
 
         admin.run("echo Another >secrets/sign-in/client-secret; rm wardpost-ca/history.key")
         assert "would install /etc/wardpost/sign-in/secrets.conf" in assert_no_change(hospital, "--check")

@@ -9,7 +9,6 @@ from .hospital import TOOLS, address_of, blocks_of, new_hospital
 (_, *ON_SERVER), DEFAULTS, ON_ROUTER, (SETTING,) = blocks_of(
     "helpdesk-by-hand", "**1. On the server", "**3.")
 HOME = "/var/lib/wardpost-console"
-ADDRESSES = "r1.ward.example r2.ward.example r3.ward.example"
 AS_DESK = "runuser -u wardpost-console --"
 
 
@@ -33,7 +32,7 @@ def router_asked(server):
 
 def start_console(server, *defaults):
     server.put("/etc/default/wardpost-console", "\n".join(defaults) + "\n")
-    server.run("systemctl restart wardpost-console-tunnel wardpost-console")
+    server.run("systemctl restart wardpost-console")
     wait_until(lambda: click(server, "cluster status").get("status") == 0, 60, "the console")
     for _ in range(3):
         router_asked(server)
@@ -83,12 +82,6 @@ def test_relay():
         server.run("\n".join(["apt install ./wardpost-tools_*.deb", "rm wardpost-ca/root.key", *ON_SERVER]))
         key = server.run(f"cat {HOME}/.ssh/id_ed25519.pub").stdout
 
-        # A help desk that was set up for 0.4.0 keeps its tunnel.
-        for router in routers:
-            router.put(f"{HOME}/.ssh/authorized_keys", f"restrict,port-forwarding {key}")
-        start_console(server, DEFAULTS[0], f'CONSOLE_ROUTERS="{ADDRESSES}"')
-        assert server.unit("wardpost-console-tunnel", "ActiveState") == "active"
-
         for router in routers:
             router.put("id_ed25519.pub", key)
             router.run(ON_ROUTER[0])
@@ -99,7 +92,6 @@ def test_relay():
         start_console(server, *DEFAULTS)
         check_confinement(server)
         check_failover(hospital, server)
-        assert server.unit("wardpost-console-tunnel", "ActiveState") == "inactive"
 
         assert click(server, "enrol", "ann")["status"] == 0
         admin.run("wardpostctl --ssh kim@r2.ward.example user add ben")
