@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "router/state/directory/users.h"
 #include "router/state/intake/intake.h"
+#include "router/state/records/retime.h"
 #include "router/state/tables/keys.h"
 #include "tests/support/test.h"
 #include "tests/unit/router/machine_fixture.h"
@@ -50,6 +51,17 @@ static inline void pass(uint64_t time_ms)
         assert_in_range(entry, 0, 100);
         apply(WP_COMMAND_STAT_DUE, &command.base);
     }
+}
+
+/* Corrects the cluster's time, as a leader does whose clock has stepped. */
+static inline void time_step(int64_t step_ms)
+{
+    Wp__CommandTimeSet command = *wp_machine_correction(f.machine);
+    command.number++;
+    command.total_ms += step_ms;
+    command.time_ms = f.time_ms + (uint64_t)step_ms;
+    assert_int_equal(apply(WP_COMMAND_TIME_SET, &command.base), WP_OK);
+    f.time_ms = command.time_ms;
 }
 
 /* Follows fixture_init. A STAT is overdue after DEADLINE_MS, and Desk is the last resort. */
@@ -138,6 +150,16 @@ static inline int duty_off_until(const char *user, const char *cover, uint64_t u
     return apply(WP_COMMAND_DUTY, &command.base);
 }
 
+static inline void duty_set(const char *user, bool off_duty)
+{
+    Wp__Duty duty = WP__DUTY__INIT;
+    Wp__CommandDuty command = WP__COMMAND_DUTY__INIT;
+    duty.off_duty = off_duty;
+    command.user = wp_lend_text(user);
+    command.duty = &duty;
+    assert_int_equal(apply(WP_COMMAND_DUTY, &command.base), WP_OK);
+}
+
 /* Changes the role "cardio". A `holder` other than NULL is the one entry, and lasts an hour. */
 static inline void cardio_apply(Wp__CommandRole__Action action, const char *holder)
 {
@@ -207,6 +229,30 @@ static inline Wp__Envelope *envelope_at(const char *user, Wp__Lane lane, uint32_
         WP_OK);
     wp__record_message__free_unpacked(record, NULL);
     return envelope;
+}
+
+/* The value of one of the envelope's properties, or "". */
+static inline const char *property(const Wp__Envelope *envelope, const char *name)
+{
+    for (size_t i = 0; i < envelope->header->n_properties; i++) {
+        if (strcmp(envelope->header->properties[i]->name, name) == 0) {
+            return envelope->header->properties[i]->value;
+        }
+    }
+    return "";
+}
+
+static inline void ringing_note(void *context, uint64_t number, uint64_t queued_ms)
+{
+    (void)queued_ms;
+    *(uint64_t *)context |= UINT64_C(1) << number;
+}
+
+static inline bool is_rung(const char *user)
+{
+    uint64_t rung = 0;
+    wp_machine_unacknowledged_each(f.machine, 0, ringing_note, &rung);
+    return rung >> mailbox(user)->number & 1;
 }
 
 static inline int machine_tear_down(void **state)

@@ -347,16 +347,6 @@ static int old_answer(uint8_t type, const char *user, const struct sent *page)
     return page_answer(type, user, page->sender, page->id, true);
 }
 
-static const char *property(const Wp__Envelope *envelope, const char *name)
-{
-    for (size_t i = 0; i < envelope->header->n_properties; i++) {
-        if (strcmp(envelope->header->properties[i]->name, name) == 0) {
-            return envelope->header->properties[i]->value;
-        }
-    }
-    return "";
-}
-
 /* Describes one lane of the user's mailbox. Each row is a "page", "status", "enclosure", "text" or "notice"
  * of one, followed by "!" if it wakes. */
 static const char *lane_of(const char *user, Wp__Lane lane)
@@ -447,19 +437,6 @@ static void catch_up(void)
     for (size_t i = 0; i < sizeof people / sizeof people[0]; i++) {
         news(people[i]);
     }
-}
-
-static void ringing_note(void *context, uint64_t number, uint64_t queued_ms)
-{
-    (void)queued_ms;
-    *(uint64_t *)context |= UINT64_C(1) << number;
-}
-
-static bool is_rung(const char *user)
-{
-    uint64_t rung = 0;
-    wp_machine_unacknowledged_each(f.machine, 0, ringing_note, &rung);
-    return rung >> mailbox(user)->number & 1;
 }
 
 static void holder_set(const char *user)
@@ -761,12 +738,7 @@ TEST(a_deadline_survives_a_correction_of_the_time)
 {
     const struct sent page = taken_page(URGENT);
     WRITE("ann", &page, WP_MANNER_URGENT);
-    Wp__CommandTimeSet command = WP__COMMAND_TIME_SET__INIT;
-    command.number = 1;
-    command.total_ms = HOUR_MS;
-    command.time_ms = f.time_ms + HOUR_MS;
-    assert_int_equal(apply(WP_COMMAND_TIME_SET, &command.base), WP_OK);
-    f.time_ms = command.time_ms;
+    time_step(HOUR_MS);
     assert_int_equal(wp_page_due_ms(page_of(&page)), f.time_ms + URGENT_MS);
 }
 
@@ -1020,16 +992,6 @@ TEST_WITH(an_older_device_that_was_locked_or_new_gets_no_status, set_up_at_level
     prekey_put("old", PREKEY_0_5_0);
     assert_string_equal(fixture_pending(&f, mailbox("old")->number, 1, ROUTINE), "");
     assert_string_equal(fixture_pending(&f, mailbox("old")->number, 2, ROUTINE), "");
-}
-
-TEST_WITH(an_older_clients_opening_ends_the_following_of_a_role, set_up_at_level_6, tear_down)
-{
-    holder_set("old");
-    const struct sent page = page_send(&ann, "%cardio", ROUTINE);
-    open_by_read("old", &page);
-    holder_set("cem");
-    assert_string_equal(lane_of("cem", ROUTINE), "");
-    assert_null(status_for("ann"));
 }
 
 TEST(a_released_request_makes_the_page_homeless)

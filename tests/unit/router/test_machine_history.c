@@ -1,6 +1,5 @@
 /* Mailbox keys, the rows that stay as history, and their replay to a new device, on one shard and in fake
  * time. The steps restart the machine, so all state that decides must be stored. */
-#include "router/state/records/retime.h"
 #include "tests/unit/router/history_steps.h"
 
 TEST_FIXTURE(history_set_up, restart_and_tear_down);
@@ -366,12 +365,7 @@ TEST(history_survives_a_correction_of_the_time)
     taken("phone");
     phone_replace();
     for (int64_t hours = -3; hours <= 3; hours += 6) {
-        Wp__CommandTimeSet command = *wp_machine_correction(f.machine);
-        command.number++;
-        command.total_ms += hours * HOUR_MS;
-        command.time_ms = f.time_ms + (uint64_t)(hours * HOUR_MS);
-        assert_int_equal(apply(WP_COMMAND_TIME_SET, &command.base), WP_OK);
-        f.time_ms = command.time_ms;
+        time_step(hours * HOUR_MS);
         wait_for(HOUR_MS);
         assert_string_equal(taken("phone"), "chat");
         phone_replace();

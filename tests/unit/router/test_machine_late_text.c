@@ -156,16 +156,6 @@ static uint32_t sent_count(Wp__Step__Kind kind)
     return count;
 }
 
-static const char *reason_of(const Wp__Header *header)
-{
-    for (size_t i = 0; i < header->n_properties; i++) {
-        if (strcmp(header->properties[i]->name, "wp-notice-reason") == 0) {
-            return header->properties[i]->value;
-        }
-    }
-    return "";
-}
-
 /* Lists what is queued for the user: the reason of each notice, and "+text" if it has their key part. */
 static const char *got(const char *user)
 {
@@ -175,7 +165,7 @@ static const char *got(const char *user)
     for (uint32_t i = 0; i < queued(user, head.lane); i++) {
         const Wp__Envelope *envelope = envelope_at(user, head.lane, i);
         used += (size_t)snprintf(text + used, sizeof text - used, "%s%s%s", used ? " " : "",
-            reason_of(envelope->header), envelope->n_key_parts ? "+text" : "");
+            property(envelope, "wp-notice-reason"), envelope->n_key_parts ? "+text" : "");
     }
     return text;
 }

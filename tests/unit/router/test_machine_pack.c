@@ -181,16 +181,11 @@ TEST(a_correction_of_the_time_moves_the_erasure_and_the_expiry)
 {
     entry_send(2, 100);
     deliver(&sent[0]);
-    Wp__CommandTimeSet command = WP__COMMAND_TIME_SET__INIT;
-    command.number = 1;
-    command.total_ms = -(int64_t)DAY_MS;
-    command.time_ms = f.time_ms - DAY_MS;
-    assert_int_equal(apply(WP_COMMAND_TIME_SET, &command.base), WP_OK);
-    f.time_ms = command.time_ms;
+    time_step(-(int64_t)DAY_MS);
     expire_after(MINUTE_MS);
     assert_false(is_in_a_pack(&sent[0]));
     assert_records(1, 0);
-    assert_int_equal(wp_machine_expiry_due_ms(f.machine), command.time_ms + HOUR_MS);
+    assert_int_equal(wp_machine_expiry_due_ms(f.machine), f.time_ms - MINUTE_MS + HOUR_MS);
 }
 
 /* A replica that replays its log has other handles, and must still write the same. */

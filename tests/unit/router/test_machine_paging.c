@@ -38,11 +38,6 @@ static void phone_replace(const char *user)
     phone_start(user);
 }
 
-static int duty_off(const char *user, const char *cover)
-{
-    return duty_off_until(user, cover, 0);
-}
-
 static void join(const char *team, const char *user)
 {
     APPLY(team_add, team);
@@ -198,7 +193,7 @@ TEST(covers_who_cannot_answer_take_no_time_and_are_not_counted)
     cover_set("eva", "fay");
     APPLY(lock, "cem", "phone", true);
     APPLY(deactivate, "dev");
-    assert_int_equal(duty_off("cem", "ann"), WP_OK);
+    assert_int_equal(duty_off_until("cem", "ann", 0), WP_OK);
     send_to("bob");
     assert_string_equal(after(DEADLINE_MS), "OVERDUE bob, COVERED display, COVERED eva");
     assert_string_equal(after(DEADLINE_MS), "COVERED fay");
@@ -744,7 +739,7 @@ TEST(a_leaver_of_the_directory_is_gone_until_the_return)
 {
     pass(1);
     cover_set("bob", "dev");
-    duty_off("bob", "cem");
+    duty_off_until("bob", "cem", 0);
     join("icu", "cem");
     APPLY(directory, WP__DIRECTORY_ACTION__USER_LINK, "cem", 1);
     APPLY(directory, WP__DIRECTORY_ACTION__USER_SUSPEND, "cem", 1);
@@ -775,7 +770,7 @@ TEST(off_duty_ends_at_its_time_and_not_before)
     uint64_t until_ms = f.time_ms + HOUR_MS;
     assert_int_equal(duty_off_until("bob", "cem", until_ms), WP_OK);
     assert_int_equal(duty_off_until("eva", "cem", until_ms), WP_OK);
-    assert_int_equal(duty_off("eva", "dev"), WP_OK);
+    assert_int_equal(duty_off_until("eva", "dev", 0), WP_OK);
     assert_int_equal(duty_off_until("bob", "dev", f.time_ms), WP_E_INVALID);
     assert_int_equal(duty_off_until("bob", "dev", UINT64_MAX), WP_E_INVALID);
     pass(until_ms - f.time_ms - 1);
@@ -804,22 +799,22 @@ TEST(a_stat_does_not_go_to_a_cover_whose_time_is_over)
 TEST(a_cover_who_has_left_is_not_shown)
 {
     cover_set("bob", "dev");
-    duty_off("bob", "cem");
+    duty_off_until("bob", "cem", 0);
     APPLY(deactivate, "cem");
     assert_string_equal(wp_machine_duty(f.machine, "bob").cover, "dev");
     APPLY(deactivate, "dev");
-    duty_off("eva", "dev");
+    duty_off_until("eva", "dev", 0);
     APPLY(reuse, "dev");
     pass(1);
     assert_string_equal(wp_machine_duty(f.machine, "bob").cover, "");
     assert_string_equal(wp_machine_duty(f.machine, "eva").cover, "");
-    duty_off("bob", "dev");
+    duty_off_until("bob", "dev", 0);
     assert_string_equal(wp_machine_duty(f.machine, "bob").cover, "dev");
 }
 
 TEST(a_load_test_raises_the_alarm_and_pages_nobody)
 {
-    assert_int_equal(duty_off("bob", WP_COVER_LOAD_TEST), WP_E_INVALID);
+    assert_int_equal(duty_off_until("bob", WP_COVER_LOAD_TEST, 0), WP_E_INVALID);
     person_add(BENCH_USER);
     cover_set(BENCH_USER, WP_COVER_LOAD_TEST);
     send_to(BENCH_USER);

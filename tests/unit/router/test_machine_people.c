@@ -25,7 +25,7 @@ static struct sender ann, lab;
 static Wp__Header next; /* Further members of the next page's header. */
 static uint64_t heard[8];
 static uint8_t keys;
-static const char *const people[] = {"ann", "bob", "cem", "dev", "desk", "old"};
+static const char *const people[] = {"ann", "bob", "cem", "dev", "desk", "eva"};
 
 static struct sender attached(const char *user, const char *device)
 {
@@ -56,16 +56,6 @@ static int set_up(void **state)
     (void)state;
     fixture_init(&f);
     ward_start();
-    return 0;
-}
-
-/* Level 6, at which an upgrade begins, takes Old's stored prekey for a client in service. */
-static int set_up_at_level_6(void **state)
-{
-    (void)state;
-    fixture_init_old_level(&f, 6);
-    ward_start();
-    prekey_put("old", PREKEY_0_2_0);
     return 0;
 }
 
@@ -336,19 +326,6 @@ static void holder_set(const char *user)
     cardio_apply(ACTION(OVERRIDE_ADD), user);
 }
 
-static void waking_note(void *context, uint64_t number, uint64_t queued_ms)
-{
-    (void)queued_ms;
-    *(uint64_t *)context |= UINT64_C(1) << number;
-}
-
-static bool is_rung(const char *user)
-{
-    uint64_t rung = 0;
-    wp_machine_unacknowledged_each(f.machine, 0, waking_note, &rung);
-    return rung >> mailbox(user)->number & 1;
-}
-
 TEST(a_stored_page_warns_its_sender_unless_it_is_opened)
 {
     const struct sent unread = page_send(&ann, "bob", URGENT, NOBODY);
@@ -389,15 +366,13 @@ TEST(a_late_delivery_gets_a_deadline_of_its_own)
     assert_string_equal(news("ann"), "UNOPENED bob");
 }
 
-TEST_WITH(delivery_counts_for_an_older_client_and_for_a_reply, set_up_at_level_6, paging_tear_down)
+TEST(delivery_counts_for_a_reply)
 {
-    page_send(&ann, "old", URGENT, NOBODY);
     next.purpose = WP__PURPOSE__PURPOSE_OTHER;
     page_send(&ann, "bob", URGENT, NOBODY);
-    store("old");
     store("bob");
     pass(URGENT_MS);
-    assert_string_equal(news("ann"), "DELIVERED old, DELIVERED bob");
+    assert_string_equal(news("ann"), "DELIVERED bob");
 }
 
 TEST(only_an_unopened_page_follows_its_role)
@@ -532,8 +507,8 @@ TEST(a_new_role_does_not_cover_in_place_of_a_removed_role_of_its_name)
     cover_set("bob", "%cardio");
     const struct sent stat = page_send(&ann, "bob", STAT, EVERYBODY);
     pass(DEADLINE_MS);
-    holder_set("old");
-    assert_string_equal(got("old", &stat), "notice");
+    holder_set("eva");
+    assert_string_equal(got("eva", &stat), "notice");
     role_replace("cem");
     assert_string_equal(got("cem", &stat), "nothing");
 }
@@ -885,23 +860,13 @@ TEST(the_senders_own_readers_hear_that_an_urgent_page_is_late)
     assert_string_equal(news("dev"), "UNOPENED bob");
 }
 
-static void time_set_forward(void)
-{
-    Wp__CommandTimeSet command = WP__COMMAND_TIME_SET__INIT;
-    command.number = 1;
-    command.total_ms = HOUR_MS;
-    command.time_ms = f.time_ms + HOUR_MS;
-    assert_int_equal(apply(WP_COMMAND_TIME_SET, &command.base), WP_OK);
-    f.time_ms = command.time_ms;
-}
-
 TEST(a_page_that_arrived_late_keeps_its_deadline_when_the_time_is_set_forward)
 {
     page_send(&ann, "bob", URGENT, NOBODY);
     pass(URGENT_MS);
     store("bob");
     news("ann");
-    time_set_forward();
+    time_step(HOUR_MS);
     pass(URGENT_MS - 1);
     assert_string_equal(news("ann"), "");
     pass(1);
@@ -914,7 +879,7 @@ TEST(a_forward_keeps_its_deadline_when_the_time_is_set_forward)
     take("bob", &page);
     forward("bob", "cem", &page);
     news("bob");
-    time_set_forward();
+    time_step(HOUR_MS);
     pass(DEADLINE_MS - 1);
     assert_string_equal(news("bob"), "");
     pass(1);
@@ -1301,21 +1266,6 @@ TEST(a_cover_without_a_phone_is_skipped_and_a_mere_notice_stops_nothing)
     store("cem");
     pass(URGENT_MS);
     assert_string_equal(got("dev", &page), "text");
-}
-
-TEST_WITH(a_page_stops_climbing_at_a_client_that_reports_no_take, set_up_at_level_6, paging_tear_down)
-{
-    climbing_start();
-    cover_set("old", "dev");
-    const struct sent delivered = page_send(&ann, "old", URGENT, NAMES("dev"));
-    const struct sent forwarded = page_send(&ann, "bob", URGENT, NAMES("cem"));
-    store("old");
-    open_on("bob", &forwarded, NULL);
-    forward("bob", "old", &forwarded);
-    assert_int_equal(state_of(&delivered), WP_PAGE_ROUTED);
-    assert_int_equal(state_of(&forwarded), WP_PAGE_ROUTED);
-    pass(URGENT_MS);
-    assert_string_equal(news("ann"), "DELIVERED old, DELIVERED bob");
 }
 
 TEST(only_a_persons_urgent_page_that_began_under_the_policy_climbs)

@@ -189,15 +189,10 @@ static void act(const char *person, Wp__Act__Kind kind)
     settle();
 }
 
-static void duty_set(const char *user, bool is_off)
+static void duty_change(const char *user, bool is_off)
 {
-    Wp__Duty duty = WP__DUTY__INIT;
-    Wp__CommandDuty command = WP__COMMAND_DUTY__INIT;
-    duty.off_duty = is_off;
-    command.user = wp_lend_text(user);
-    command.duty = &duty;
     at(user);
-    assert_int_equal(apply(WP_COMMAND_DUTY, &command.base), WP_OK);
+    duty_set(user, is_off);
     settle();
 }
 
@@ -268,14 +263,14 @@ TEST(a_page_that_was_only_opened_goes_back_while_its_addressee_is_off_duty)
     page_send("cem", ROUTINE, "cem");
     act("cem", ACT(OPEN));
     assert_false(home()->page.status.is_touched);
-    duty_set("cem", true);
+    duty_change("cem", true);
     assert_true(is_alerted("ann"));
     at("ann");
     assert_int_not_equal(queued("ann", ROUTINE) + queued("ann", URGENT), 0);
     uint64_t before = records();
-    duty_set("cem", true);
+    duty_change("cem", true);
     assert_int_equal(records(), before);
-    duty_set("cem", false);
+    duty_change("cem", false);
     assert_false(is_alerted("ann"));
     assert_string_equal(reports(), "-cem +cem");
 }
@@ -285,7 +280,7 @@ TEST(a_holder_is_present_off_duty_until_the_role_or_the_device_ends)
     holder_set("cem");
     page_send("%cardio", ROUTINE, "cem");
     act("cem", ACT(TAKE));
-    duty_set("cem", true);
+    duty_change("cem", true);
     assert_string_equal(reports(), "");
     lock_set("cem", true);
     lock_set("cem", false);
@@ -321,7 +316,7 @@ TEST(a_sender_who_goes_after_the_answer_is_reported_until_her_time_off_ends)
 
 TEST(somebody_who_is_paged_off_duty_can_take_the_page_until_the_last_device_ends)
 {
-    duty_set("cem", true);
+    duty_change("cem", true);
     page_send("cem", ROUTINE, "cem");
     assert_true(is_alerted("ann"));
     act("cem", ACT(TAKE));
@@ -352,8 +347,8 @@ TEST_WITH(a_page_with_an_older_device_is_not_watched, set_up_at_level_6, tear_do
     prekey_put("cem", PREKEY_0_5_0);
     page_send("cem", URGENT, "cem");
     uint64_t before = records();
-    duty_set("cem", true);
-    duty_set("ann", true);
+    duty_change("cem", true);
+    duty_change("ann", true);
     assert_int_equal(records(), before);
 }
 
@@ -385,7 +380,7 @@ TEST(a_cover_who_is_off_duty_leaves_the_page_with_the_addressee)
 {
     at("bob");
     cover_set("bob", "cem");
-    duty_set("cem", true);
+    duty_change("cem", true);
     page_send("bob", URGENT, "bob");
     act("bob", ACT(OPEN));
     f.time_ms += URGENT_MS;

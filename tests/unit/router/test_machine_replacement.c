@@ -861,16 +861,6 @@ TEST(the_text_is_kept_for_a_minute_after_an_answer)
     assert_int_equal(fixture_rows(&f, WP_KEY_HELD), 0);
 }
 
-static void time_step(int64_t step_ms)
-{
-    Wp__CommandTimeSet correction = WP__COMMAND_TIME_SET__INIT;
-    correction.number = f.machine->correction.number + 1;
-    correction.total_ms = f.machine->correction.total_ms + step_ms;
-    correction.time_ms = f.time_ms + (uint64_t)step_ms;
-    assert_int_equal(apply(WP_COMMAND_TIME_SET, &correction.base), WP_OK);
-    f.time_ms = correction.time_ms;
-}
-
 TEST(the_text_outlasts_a_step_forward)
 {
     struct page page = SENT("bob", STAT);

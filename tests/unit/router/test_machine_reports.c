@@ -202,12 +202,7 @@ TEST(a_rerouted_page_has_later_reports_too)
 TEST(a_page_is_kept_for_a_day_of_corrected_time)
 {
     SENT("bob", ROUTINE);
-    Wp__CommandTimeSet correction = WP__COMMAND_TIME_SET__INIT;
-    correction.number = 1;
-    correction.total_ms = (int64_t)(2 * WP_REPORTS_KEEP_MS);
-    correction.time_ms = f.time_ms + 2 * WP_REPORTS_KEEP_MS;
-    assert_int_equal(apply(WP_COMMAND_TIME_SET, &correction.base), WP_OK);
-    f.time_ms = correction.time_ms;
+    time_step((int64_t)(2 * WP_REPORTS_KEEP_MS));
     pass(WP_REPORTS_KEEP_MS - 1000);
     assert_int_equal(earlier_count("lab", 0, ROUTINE), 1);
     pass(1000);

@@ -832,10 +832,7 @@ TEST(a_persons_stat_to_somebody_without_a_device_goes_to_the_covers)
 static bool is_told_unreached(const char *user)
 {
     const Wp__Envelope *notice = envelope_at(user, page.lane, queued(user, page.lane) - 1);
-    bool is_marked = false;
-    for (size_t i = 0; i < notice->header->n_properties; i++) {
-        is_marked = is_marked || strcmp(notice->header->properties[i]->name, "wp-notice-unreached") == 0;
-    }
+    bool is_marked = property(notice, "wp-notice-unreached")[0];
     assert_int_equal(memmem(notice->body.data, notice->body.len, "reached nobody", 14) != NULL, is_marked);
     return is_marked;
 }

@@ -43,9 +43,7 @@ static Wp__CommandTimeSet correction_by(int64_t step_ms)
 
 static void time_set(int64_t step_ms)
 {
-    const Wp__CommandTimeSet command = correction_by(step_ms);
-    assert_int_equal(apply(WP_COMMAND_TIME_SET, &command.base), WP_OK);
-    f.time_ms = command.time_ms;
+    time_step(step_ms);
     assert_int_equal(wp_machine_time_ms(f.machine), f.time_ms);
     restart();
 }

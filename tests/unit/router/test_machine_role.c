@@ -185,16 +185,6 @@ static Wp__Envelope *newest_envelope(const char *user, Wp__Lane lane)
     return envelope_at(user, lane, newest_index(user, lane));
 }
 
-static const char *property(const Wp__Envelope *envelope, const char *name)
-{
-    for (size_t i = 0; i < envelope->header->n_properties; i++) {
-        if (strcmp(envelope->header->properties[i]->name, name) == 0) {
-            return envelope->header->properties[i]->value;
-        }
-    }
-    return "";
-}
-
 /* What waits for the user of `page`: "nothing", "notice", or the devices whose parts come with its text. */
 static const char *got(const char *user)
 {
@@ -413,13 +403,7 @@ TEST(a_page_that_is_replaced_again_and_again_takes_each_step_in_time)
 
 TEST(a_holder_who_does_not_exist_is_passed_over_and_one_off_duty_is_not)
 {
-    Wp__Duty duty = WP__DUTY__INIT;
-    Wp__CommandDuty leave = WP__COMMAND_DUTY__INIT;
-    duty.off_duty = true;
-    duty.cover = wp_lend_text("eva");
-    leave.user = wp_lend_text("bob");
-    leave.duty = &duty;
-    assert_int_equal(apply(WP_COMMAND_DUTY, &leave.base), WP_OK);
+    assert_int_equal(duty_off_until("bob", "eva", 0), WP_OK);
     STEPS(TO("dev", 600));
     send_to("%cardio", EVERYBODY);
     assert_string_equal(after(599999), "ROUTED bob");
@@ -621,16 +605,6 @@ TEST(a_request_for_the_text_wakes_the_sender_and_no_reader)
     assert_true(backlog_of("ann").resend);
     assert_int_equal(requests("dev", "fay"), 1);
     assert_int_equal(backlog_of("dev").first[WP__LANE__RECEIPT], 0);
-}
-
-static void duty_set(const char *user, bool off_duty)
-{
-    Wp__Duty duty = WP__DUTY__INIT;
-    Wp__CommandDuty command = WP__COMMAND_DUTY__INIT;
-    duty.off_duty = off_duty;
-    command.user = wp_lend_text(user);
-    command.duty = &duty;
-    assert_int_equal(apply(WP_COMMAND_DUTY, &command.base), WP_OK);
 }
 
 TEST(off_duty_routine_messages_wait_for_one_wake_up)

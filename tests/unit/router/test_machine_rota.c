@@ -5,7 +5,6 @@
 #include "router/state/directory/roles.h"
 #include "router/state/intake/intake.h"
 #include "router/state/paging/paging.h"
-#include "router/state/records/retime.h"
 #include "tests/unit/router/history_steps.h"
 
 #define WEEK_MS (UINT64_C(7) * DAY_MS)
@@ -287,12 +286,7 @@ TEST(an_absence_survives_a_correction_of_the_time)
     shift_with("chat");
     wait_for(HISTORY_MS + DAY_MS);
     for (int64_t hours = -30; hours <= 30; hours += 60) {
-        Wp__CommandTimeSet command = *wp_machine_correction(f.machine);
-        command.number++;
-        command.total_ms += hours * HOUR_MS;
-        command.time_ms = f.time_ms + (uint64_t)(hours * HOUR_MS);
-        assert_int_equal(apply(WP_COMMAND_TIME_SET, &command.base), WP_OK);
-        f.time_ms = command.time_ms;
+        time_step(hours * HOUR_MS);
         wait_for(HOUR_MS);
         assert_string_equal(history(), "chat");
     }

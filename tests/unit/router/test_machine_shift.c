@@ -441,21 +441,6 @@ TEST(a_shift_link_needs_the_policy_and_the_current_key)
     assert_int_equal(link_use(&card, "shift"), WP_E_LINK_EXPIRED);
 }
 
-TEST(what_has_waited_through_a_leave_stays_for_the_next_sign_in)
-{
-    phone_remove();
-    SEND("old");
-    wait_for(HISTORY_MS + DAY_MS);
-    uint32_t first = sign_in("desk");
-    assert_string_equal(taken("desk"), "old");
-    struct sender bob = attached("bob", "desk");
-    SEND("mark", .from = &bob, .is_quiet = true);
-    assert_int_equal(sign_out(first), WP_OK);
-    wait_for(DAY_MS - HOUR_MS);
-    sign_in("shift");
-    assert_string_equal(taken("shift"), "old mark");
-}
-
 TEST(a_sign_in_voids_a_personal_link_that_could_not_read_what_waits)
 {
     struct link card = {0};
