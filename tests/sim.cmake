@@ -72,7 +72,7 @@ wp_test(test_sim_removed_router_emptied COMMAND wardpost-sim --seed 864100125 --
 math(EXPR recovery_seeds "${sim_seeds} / 2")
 wp_test(test_sim_recovery COMMAND wardpost-sim --faults default,disaster --seed 1 --count ${recovery_seeds} TIMEOUT 600)
 wp_bug_test(test_sim_bug_OUTBOX_AGREEMENT_SKIPPED OUTBOX_AGREEMENT_SKIPPED
-  COMMAND wardpost-sim --faults default,disaster --seed 1 --count 40)
+  COMMAND wardpost-sim --faults default,disaster --seed 3 --count 40)
 wp_bug_test(test_sim_bug_RAISED_STAT_UNTIMED RAISED_STAT_UNTIMED COMMAND wardpost-sim --faults default,disaster --seed 1 --count 40)
 # The same over links that take one delivery at a time.
 math(EXPR narrow_seeds "${sim_seeds} / 5")
@@ -85,7 +85,8 @@ wp_sim_expect(expect I40-not-early I40-order I41-deleted I41-device I41-held-rem
   I42-no-step I43-holder I43-routed I43-told I44-order I44-true I45-text I46-act I46-follows)
 wp_test(test_sim_roles COMMAND wardpost-sim --faults default,roles --seed 1 --count ${role_seeds} ${expect} TIMEOUT 600)
 foreach(bug ROLE_STEP_EARLY ROLE_STEP_REPEATED PART_GOES_TO_NEW_DEVICE LATER_PARTS_RELEASED STEPS_OUTLAST_ANSWER
-    PARTS_OUTLIVE_PAGE HAND_OVER_STOPS_DEADLINE VACANT_DURING_HAND_OVER OVERDUE_NOT_HANDED_OVER ROLE_NOTICES_IN_TWO_LANES)
+    PARTS_OUTLIVE_PAGE HAND_OVER_STOPS_DEADLINE VACANT_DURING_HAND_OVER OVERDUE_NOT_HANDED_OVER ROLE_NOTICES_IN_TWO_LANES
+    NOTICE_ENDS_STAT)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults default,roles --seed 1 --count 100)
 endforeach()
 wp_bug_test(test_sim_bug_UNNAMED_COVER_CALLED UNNAMED_COVER_CALLED
@@ -101,15 +102,15 @@ wp_bug_test(test_sim_bug_STORING_ENDS_PAGE STORING_ENDS_PAGE
 wp_bug_test(test_sim_bug_DEFERRED_TEXT_NOT_READ DEFERRED_TEXT_NOT_READ
   COMMAND wardpost-sim --faults teams,roles --seconds 20 --seed 1 --count 40)
 # A ward that has time to work.
-foreach(bug FALLBACK_SKIPPED DEFERRED_PAGE_NEVER_STARTS STORED_COUNTS_AS_SHOWN HELPDESK_WIPES_ALONE)
+foreach(bug FALLBACK_SKIPPED DEFERRED_PAGE_NEVER_STARTS)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults teams --seconds 20 --seed 1 --count 60)
+endforeach()
+foreach(bug STORED_COUNTS_AS_SHOWN HELPDESK_WIPES_ALONE)
+  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults teams --seconds 20 --seed 13 --count 60)
 endforeach()
 wp_bug_test(test_sim_bug_OWNER_NOT_AWAITED OWNER_NOT_AWAITED
   COMMAND wardpost-sim --faults teams,recall,roles --seconds 20 --seed 17 --count 60)
-foreach(bug SHARED_INDEX_KEEPS_ROW RECEIPT_NAMES_ONE_MEMBER)
-  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --seed 1 --count 100)
-endforeach()
-foreach(bug PACK_INDEX_KEEPS_ROW PACK_LOSES_WAITING_TEXT)
+foreach(bug SHARED_INDEX_KEEPS_ROW RECEIPT_NAMES_ONE_MEMBER PACK_INDEX_KEEPS_ROW PACK_LOSES_WAITING_TEXT)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --seed 1 --count 100)
 endforeach()
 # The same with a hospital system that repeats its pages.
@@ -147,12 +148,11 @@ foreach(bug VOTE_NOT_STORED APPLY_BEFORE_COMMIT OLD_WRITE_COMPLETES_NEW HARD_STA
     STALE_MEMBER_COUNTS_AS_SERVED THROTTLE_NEVER_LAPSES STAT_THROTTLED REFUSALS_NOT_STORED)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --seed 1 --count 40)
 endforeach()
-wp_bug_test(test_sim_bug_NOTICE_ENDS_STAT NOTICE_ENDS_STAT COMMAND wardpost-sim --seed 40 --count 100)
-wp_bug_test(test_sim_bug_DISPLAY_SETTLES_STAT DISPLAY_SETTLES_STAT COMMAND wardpost-sim --seed 70 --count 100)
-wp_bug_test(test_sim_bug_SHARE_LOSS_NOT_STORED SHARE_LOSS_NOT_STORED COMMAND wardpost-sim --seed 181 --count 100)
+wp_bug_test(test_sim_bug_DISPLAY_SETTLES_STAT DISPLAY_SETTLES_STAT COMMAND wardpost-sim --seed 106 --count 100)
+wp_bug_test(test_sim_bug_SHARE_LOSS_NOT_STORED SHARE_LOSS_NOT_STORED COMMAND wardpost-sim --seed 208 --count 100)
 wp_bug_test(test_sim_bug_OFF_DUTY_WOKEN OFF_DUTY_WOKEN COMMAND wardpost-sim --seed 12 --count 100)
-wp_bug_test(test_sim_bug_MUTE_SKIPS_EARLIER_ROW MUTE_SKIPS_EARLIER_ROW COMMAND wardpost-sim --seed 1 --count 100)
-wp_bug_test(test_sim_bug_TEAM_PHONE_NOT_STORED TEAM_PHONE_NOT_STORED COMMAND wardpost-sim --seed 4 --count 100)
+wp_bug_test(test_sim_bug_MUTE_SKIPS_EARLIER_ROW MUTE_SKIPS_EARLIER_ROW COMMAND wardpost-sim --seed 36 --count 100)
+wp_bug_test(test_sim_bug_TEAM_PHONE_NOT_STORED TEAM_PHONE_NOT_STORED COMMAND wardpost-sim --seed 20 --count 100)
 foreach(bug DIRECTORY_KEY_NOT_STORED RETURN_UNDOES_LOCK)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --seed 2 --count 80)
 endforeach()
@@ -160,9 +160,9 @@ foreach(bug OWN_MESSAGE_SETTLED_FOR_ALL PUBACK_COVERS_UNSENT BATCH_TAKES_ANY_REC
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --seed 1 --count 40)
 endforeach()
 # These are rare, so the search begins at a seed that shows each.
-wp_bug_test(test_sim_bug_WAKE_UP_NOT_STORED WAKE_UP_NOT_STORED COMMAND wardpost-sim --seed 63 --count 200 TIMEOUT 600)
+wp_bug_test(test_sim_bug_WAKE_UP_NOT_STORED WAKE_UP_NOT_STORED COMMAND wardpost-sim --seed 72 --count 200 TIMEOUT 600)
 wp_bug_test(test_sim_bug_REVOCATION_NOT_STORED REVOCATION_NOT_STORED COMMAND wardpost-sim --seed 84 --count 200 TIMEOUT 600)
-wp_bug_test(test_sim_bug_ATTACH_EPOCH_RESTARTS ATTACH_EPOCH_RESTARTS COMMAND wardpost-sim --seed 41 --count 200 TIMEOUT 600)
+wp_bug_test(test_sim_bug_ATTACH_EPOCH_RESTARTS ATTACH_EPOCH_RESTARTS COMMAND wardpost-sim --seed 47 --count 200 TIMEOUT 600)
 wp_bug_test(test_sim_bug_COPIES_REPEAT_AFTER_ATTACH COPIES_REPEAT_AFTER_ATTACH COMMAND wardpost-sim --seed 1 --count 200 TIMEOUT 600)
 # The product's own comparison must take place, and must be what finds a replica that diverges.
 wp_test(test_sim_digests COMMAND wardpost-sim --seed 1 --count 5 --expect I7-digest)
@@ -192,10 +192,8 @@ wp_bug_test(test_sim_bug_DEADLINE_FOLLOWS_WALL_CLOCK DEADLINE_FOLLOWS_WALL_CLOCK
 # The same while two bridges ring people about their STAT messages.
 wp_sim_expect(expect I70-rung I71-begins I71-ends I72-alone)
 wp_test(test_sim_rings COMMAND wardpost-sim --faults default,rings --seed 1 --count ${together_seeds} ${expect} TIMEOUT 600)
-wp_bug_test(test_sim_bug_UNANNOUNCED_RING_COUNTS UNANNOUNCED_RING_COUNTS
-  COMMAND wardpost-sim --faults default,rings --seed 1 --count 40)
-foreach(bug RING_CLAIMED_TWICE LOST_RING_COUNTS RING_OUTLASTS_STAT)
-  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults default,rings --seed 1 --count 40)
+foreach(bug RING_CLAIMED_TWICE LOST_RING_COUNTS UNANNOUNCED_RING_COUNTS RING_OUTLASTS_STAT)
+  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults default,rings --seed 8 --count 40)
 endforeach()
 # The usual faults while a person with history replaces phones and works shifts.
 wp_sim_expect(expect I80-delivered I80-secret I80-waiting)
@@ -232,6 +230,9 @@ endif()
 # of them, in the release build, and `make test-cuts` runs all.
 file(GLOB stories CONFIGURE_DEPENDS stories/*.story)
 wp_test(test_stories COMMAND wardpost-sim story ${stories})
+# During a rolling upgrade, people must see the same at the floor.
+file(GLOB rules CONFIGURE_DEPENDS stories/rule-*.story)
+wp_test(test_stories_floor COMMAND wardpost-sim story --level 6 ${rules})
 list(FILTER stories EXCLUDE REGEX "/hour-[^/]*$") # These are too long to cut.
 if(sim_seeds EQUAL 100)
   foreach(series IN ITEMS case move paging rule shared ward)
