@@ -123,14 +123,17 @@ uint32_t sim_openings_reported(const struct sim_page *page)
     return openers;
 }
 
-/* A delivery counts for somebody whose phones do not report, and for a cover who gets only a notice. */
+/* Whoever acts has opened the page. A delivery counts for somebody whose phones do not report, and for a
+ * cover who gets only a notice. */
 uint32_t sim_openings_possible(const struct sim_page *page)
 {
     const struct sim_sight *sight = sim_screens_sight(page->id);
     uint32_t openers = sight->bare_deputies;
     for (int place = 0; place < SIM_WARD_USERS; place++) {
         bool is_assumed = sight->holders >> place & 1 && sim_ward_was_silent(place, page->sent_us);
-        if (page->opened[place].order || page->taken[place].order || is_assumed) {
+        bool has_acted =
+            page->taken[place].order || (page->is_answered_by_acts && page->declined[place].order);
+        if (page->opened[place].order || has_acted || is_assumed) {
             openers |= 1U << place;
         }
     }
