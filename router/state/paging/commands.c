@@ -28,9 +28,13 @@
     return WP_OK;
 }
 
-/* Devices say whether they have shown a text since the release that opens held key parts. */
+/* Devices say whether they have shown a text since the release that opens held key parts. From level 7, only such a
+ * client is served, although its device may still have an earlier prekey. */
 static bool cannot_say(struct wp_machine *machine, const struct wp_device *device)
 {
+    if (machine->level >= 7 && device->enrolled) {
+        return false;
+    }
     if (!device->enrolled || !device->enrolled->prekey) {
         return true;
     }

@@ -43,10 +43,13 @@ static uint32_t usable_count(const struct wp_mailbox *mailbox)
     return count;
 }
 
-static bool can_acknowledge(const struct wp_mailbox *mailbox)
+/* From level 7, an old client is served only after its update, and can acknowledge then. */
+static bool can_acknowledge(const struct wp_machine *machine, const struct wp_mailbox *mailbox)
 {
     for (uint32_t i = 0; i < mailbox->device_count; i++) {
-        if (mailbox->devices[i]->acknowledges && wp_device_usable(mailbox->devices[i])) {
+        const struct wp_device *device = mailbox->devices[i];
+        bool awaits_update = machine->level >= 7 && wp_device_has_older_prekey(device);
+        if ((device->acknowledges || awaits_update) && wp_device_usable(device)) {
             return true;
         }
     }
@@ -97,7 +100,7 @@ static struct wp_page_user user_find(void *context, const char *name)
     }
     struct wp_page_user user = {.kind = kind_of(view->machine, mailbox),
         .deactivated = mailbox->deactivated_ms != 0,
-        .can_acknowledge = can_acknowledge(mailbox),
+        .can_acknowledge = can_acknowledge(view->machine, mailbox),
         .reports_pages = reports_pages(view->machine, mailbox),
         .has_older_device = wp_paging_has_older_device(view->machine, mailbox),
         .has_other_device = usable_count(mailbox) > 1,

@@ -67,6 +67,24 @@ TEST(a_delivery_is_no_opening_and_an_opening_leaves_the_page_its_home)
     assert_true(wp_page_is_decided(page_of(&page)));
 }
 
+TEST(an_answer_without_the_text_shown_leaves_a_stat_open)
+{
+    const struct letter stat = SEND("stat", .lane = STAT);
+    taken("phone");
+    assert_int_equal(page_answer(WP_COMMAND_ACKNOWLEDGE, "bob", "ann", stat.id, false), WP_OK);
+    assert_true(wp_page_open(page_of(&stat)->state));
+}
+
+/* Release 0.1.0 could not acknowledge a STAT, and never subscribed to notices. */
+TEST(a_stat_waits_for_an_answer_from_the_oldest_phone)
+{
+    assert_int_equal(APPLY(lock, "bob", "phone", true), WP_OK);
+    assert_int_equal(fixture_enrol_now(&f, "bob", "oldest", 9)->error, WP_OK);
+    prekey_put("bob", PREKEY_0_2_0);
+    const struct letter stat = SEND("stat", .lane = STAT);
+    assert_true(wp_page_has(page_of(&stat), WP_STEP_CAPABLE));
+}
+
 TEST(an_old_phone_is_woken_for_its_own_unopened_page)
 {
     struct wp_push_backlog backlog;
