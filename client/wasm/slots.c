@@ -90,7 +90,7 @@ static bool slot_write(const struct wp_slots *slots, int slot, const struct reco
     struct record record = {0};
     int first = slot_first(name);
     if (first >= 0) {
-        current_read(context, first, &record);
+        (void)current_read(context, first, &record); /* Which slot it is does not matter here. */
     }
     if (record.generation == 0) {
         return WP_E_NOT_FOUND;

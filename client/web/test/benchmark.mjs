@@ -79,7 +79,10 @@ async function casesOf(ward, counts) {
 }
 
 const ward = new Ward();
-const released = Object.assign(new Ward(), { web: realpathSync(join(ROOT, "build/released-0.4.0-web")) });
+const released = Object.assign(new Ward(), {
+  bin: join(ROOT, "build/released-0.4.0/bin"),
+  web: realpathSync(join(ROOT, "build/released-0.4.0-web")),
+});
 try {
   const [few, many] = await casesOf(ward, [100, 10_000]);
   const [old] = await casesOf(released, [10_000]);

@@ -19,7 +19,8 @@ const PHOTO = join(ROOT, "tests/fuzz/corpus/jpeg/baseline");
 async function start(ward, policies = {}) {
   const phone = await startRecording(ward);
   await ward.staff(["ann", "Ann Öberg", "Nurse", "Ward 4", ""], ["cy", "Cy Young", "", "", ""], ["di", "Di Eng", "", "", ""]);
-  for (const [policy, value] of Object.entries({ stat_deadline_s: 3600, urgent_deadline_s: 3600, ...policies })) {
+  const deadlines = minor >= 4 ? { stat_deadline_s: 3600, urgent_deadline_s: 3600 } : { stat_deadline_s: 3600 };
+  for (const [policy, value] of Object.entries({ ...deadlines, ...policies })) {
     await ward.ctl("policy", "set", policy, String(value));
   }
   return [phone, await ward.terminal("cy"), await ward.terminal("di")];
@@ -39,12 +40,14 @@ async function endOffline(ward, ann) {
   await ann.open("Cy Young");
   await ward.gateways("kill");
   await ann.send("Written in the lift");
-  await ann.status("Written in the lift", "Sending");
-  await ann.field.fill("Half a thought");
-  await ann.toList();
-  await ann.row("Cy Young").getByText("Draft").waitFor();
-  // The device answers in order, so it has stored the draft when it has returned the chat's messages again.
-  await ann.open("Cy Young");
+  await ann.status("Written in the lift", /Sending|Queued/);
+  if (minor >= 3) {
+    await ann.field.fill("Half a thought");
+    await ann.toList();
+    await ann.row("Cy Young").getByText("Draft").waitFor();
+    // The device answers in order, so it has stored the draft when it has returned the chat's messages again.
+    await ann.open("Cy Young");
+  }
   const storage = await closeAndRead(ann);
   await ward.gateways("start");
   return storage;
@@ -60,10 +63,7 @@ async function leaveMail(cy, di) {
   for (const terminal of [cy, di]) await terminal.wardpost("stop");
 }
 
-async function personal(ward) {
-  const [ann, cy, di] = await start(ward);
-  await enrol(ann, await ward.link("ann"));
-
+async function chatAboutPhoto(ann, cy) {
   await ann.find("Cy Young");
   await ann.attach(PHOTO);
   await ann.page.getByRole("img", { name: "Photo to send" }).waitFor();
@@ -71,6 +71,25 @@ async function personal(ward) {
   await idOf(cy, "Left heel");
   await cy.wardpost("send", "ann", "Looks better, Zoë says");
   await ann.shows(["Left heel", "Looks better, Zoë says"]);
+}
+
+/** What every release's app can store: a chat with a photo, an open STAT and an unsent message. */
+async function basic(ward) {
+  const [ann, cy, di] = await start(ward);
+  await enrol(ann, await ward.link("ann"));
+  await chatAboutPhoto(ann, cy);
+  await di.wardpost("send", "ann", "Bed 4: not breathing", "--lane", "stat", "--wait");
+
+  const storage = await endOffline(ward, ann);
+  await leaveMail(cy, di);
+  return [storage];
+}
+
+async function personal(ward) {
+  const [ann, cy, di] = await start(ward);
+  await enrol(ann, await ward.link("ann"));
+
+  await chatAboutPhoto(ann, cy);
   await ann.tap("Details");
   const safetyNumber = await ann.page.locator(".safety").textContent();
   await ann.tap("The numbers match");
@@ -152,6 +171,7 @@ function runOnAnonymousMachine(release) {
 }
 
 const [release] = process.argv.slice(2);
+const minor = Number(release?.split(".")[1]);
 const bin = join(ROOT, `build/released-${release}/bin`);
 const web = join(ROOT, `build/released-${release}-web`);
 if (!release || !existsSync(bin) || !existsSync(web)) {
@@ -160,7 +180,7 @@ if (!release || !existsSync(bin) || !existsSync(web)) {
 }
 if (!process.env.WP_RECORD || hostname() !== HOST) process.exit(runOnAnonymousMachine(release));
 
-for (const [kind, fill] of Object.entries({ personal, shared })) {
+for (const [kind, fill] of Object.entries({ ...(minor >= 6 ? { personal } : { basic }), ...(minor >= 5 && { shared }) })) {
   const ward = Object.assign(new Ward(), { bin, web });
   try {
     const [storage, noted] = await fill(ward);

@@ -7,7 +7,8 @@ import { Pair } from "./pair.mjs";
 import { replay } from "./recording.mjs";
 import { eventually, STRICT, Ward } from "./ward.mjs";
 
-const RELEASES = ["0.6.0"];
+const RELEASES = { basic: ["0.2.0", "0.3.0", "0.4.0", "0.5.0"], personal: ["0.6.0"], shared: ["0.5.0", "0.6.0"] };
+const PHOTO_CHAT = ["Left heel", "Looks better, Zoë says"];
 const UNSENT = "Written in the lift";
 const WAITING = "Sent while you were away";
 
@@ -36,10 +37,10 @@ async function openApp(phone) {
 }
 
 /** Exchanges messages in the recorded session with Cy. Returns the terminals of Cy and Di. */
-async function resumeChatWithCy(ward, ann, history) {
+async function resumeChatWithCy(ward, ann, history, draft = "Half a thought") {
   await ward.ctl("cluster", "upgrade");
   await ann.open("Cy Young");
-  assert.equal(await ann.field.inputValue(), "Half a thought");
+  assert.equal(await ann.field.inputValue(), draft);
   // Cy's terminal is still stopped and cannot send this again, so only the recorded keys can decrypt it.
   await ann.message(WAITING).waitFor();
 
@@ -63,23 +64,36 @@ async function takeStat(ann, di) {
   await eventually(async () => assert.equal((await messageOn(di, "Bed 4")).acknowledged?.person, "ann"));
 }
 
+async function checkPhoto(ann) {
+  await ann.page.locator(".photo").click();
+  const photo = ann.page.getByRole("dialog").getByRole("img");
+  await eventually(async () => assert.deepEqual(await photo.evaluate(({ width, height }) => [width, height]), [24, 16]));
+  await ann.tap("Close");
+}
+
+async function checkBasicPhone(t, release) {
+  const { ward, ann } = await restore(t, `${release}-basic`);
+  await openApp(ann);
+  await ann.lists(["Bed 4: not breathing"]);
+  const [, di] = await resumeChatWithCy(ward, ann, PHOTO_CHAT, release === "0.2.0" ? "" : undefined); // It kept no drafts.
+  await checkPhoto(ann);
+  await takeStat(ann, di);
+  assert.deepEqual(ann.faults, []);
+}
+
 async function checkPersonalPhone(t, release) {
   const { ward, ann, group, safetyNumber } = await restore(t, `${release}-personal`);
   // While the router is down, all that the phone shows comes from its store.
   await ward.ctl("playground", "kill", "--node", "router-1");
   await openApp(ann);
-  const history = ["Left heel", "Looks better, Zoë says"];
   await ann.lists(["Bed 2: potassium is due", "Bed 3: chest pain", "Bed 4: not breathing"]);
   await ann.row("Cy Young").getByRole("img", { name: "Pinned" }).waitFor();
   await ann.row("Night team").getByRole("img", { name: "Muted" }).waitFor();
 
   await ann.open("Cy Young");
-  await ann.shows([...history, UNSENT]);
+  await ann.shows([...PHOTO_CHAT, UNSENT]);
   await ann.status(UNSENT, "Sending");
-  await ann.page.locator(".photo").click();
-  const photo = ann.page.getByRole("dialog").getByRole("img");
-  await eventually(async () => assert.deepEqual(await photo.evaluate(({ width, height }) => [width, height]), [24, 16]));
-  await ann.tap("Close");
+  await checkPhoto(ann);
   await ann.open("Night team");
   await ann.shows(["Handover at eight", "I will be there"]);
   await ann.sees("Group of 3");
@@ -96,7 +110,7 @@ async function checkPersonalPhone(t, release) {
 
   await ward.ctl("playground", "start", "--node", "router-1");
   await ann.page.evaluate(() => dispatchEvent(new Event("online"))); // It ends the wait between attempts to connect.
-  const [cy, di] = await resumeChatWithCy(ward, ann, history);
+  const [cy, di] = await resumeChatWithCy(ward, ann, PHOTO_CHAT);
   await ann.tap("Details");
   await ann.sees("Safety number: verified");
   assert.equal(await ann.page.locator(".safety").textContent(), safetyNumber);
@@ -144,9 +158,10 @@ async function checkSharedPhone(t, release) {
 }
 
 test("a personal phone of each release opens whole, finishes its pages and keeps its encrypted sessions", needs, async (t) => {
-  for (const release of RELEASES) await t.test(release, (t) => checkPersonalPhone(t, release));
+  for (const release of RELEASES.basic) await t.test(release, (t) => checkBasicPhone(t, release));
+  for (const release of RELEASES.personal) await t.test(release, (t) => checkPersonalPhone(t, release));
 });
 
 test("a shared phone of each release opens whole in the middle of a shift, and signs out", needs, async (t) => {
-  for (const release of RELEASES) await t.test(release, (t) => checkSharedPhone(t, release));
+  for (const release of RELEASES.shared) await t.test(release, (t) => checkSharedPhone(t, release));
 });

@@ -1,25 +1,59 @@
-// An app that was installed from a release works with the current servers, updates itself and keeps its store.
-// WP_RELEASE names a release other than the latest.
-
-// Only the full suite runs the tests below.
+// An app that is too old for the cluster is refused, updates itself and keeps its store.
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { cpSync, readdirSync, realpathSync, rmSync } from "node:fs";
+import { appendFileSync, cpSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
-import { after, test } from "node:test";
+import { test } from "node:test";
 
-import { Authenticator } from "./authenticator.mjs";
-import { Phone, PIN } from "./phone.mjs";
+import { Phone } from "./phone.mjs";
 import { BIN, eventually, ROOT, STRICT, Ward } from "./ward.mjs";
 
 const NO_HISTORY = 3;
 const CODE = /^(app-\w+\.js|wardpost-\w+\.wasm)$/;
-const RELEASE = process.env.WP_RELEASE ?? "0.6.0";
-const LEVEL = { "0.2.0": 2, "0.3.0": 3, "0.4.0": 4, "0.5.0": 5, "0.6.0": 6 }[RELEASE];
-const expected = []; // The whole conversation.
-let ward, ann, released, skipped;
-after(() => ward?.stop());
+
+/** Serves the same app under a new service worker, and marks the open page so that its restart can be seen. */
+async function publishVersion(ward, ann) {
+  await ann.installed();
+  await ann.page.evaluate(() => document.body.classList.add("earlier"));
+  await ward.ctl("playground", "down");
+  appendFileSync(join(ward.app, "sw.js"), "\n// The next version.\n");
+  rmSync(join(ward.app, "sw.js.gz"), { force: true });
+  await ward.ctl("playground", "up");
+}
+
+const restarts = (ann) => ann.page.locator("body.earlier").waitFor({ state: "detached" });
+
+test("an app in use waits with a new version, offers it before unlocking, and starts it at once when refused", async (t) => {
+  const ward = new Ward();
+  t.after(() => ward.stop());
+  await ward.start();
+  await ward.staff(["ann", "Ann", "", "", ""]);
+  const ann = await Phone.enrolled(ward, "ann");
+
+  await publishVersion(ward, ann);
+  await ann.page.evaluate(() => dispatchEvent(new Event("online")));
+  await ann.sees("A new version is ready");
+  await ann.tap("Lock");
+  await ann.tap("Update Wardpost, then unlock");
+  await restarts(ann);
+  await ann.unlock();
+  await ann.button("New message").waitFor();
+
+  // The servers of tests/rolling.cmake have a level that this app does not know.
+  ward.bin = join(ward.folder, "next");
+  mkdirSync(ward.bin);
+  cpSync(join(BIN, "../next"), ward.bin, { recursive: true });
+  cpSync(join(BIN, "wardpostctl"), join(ward.bin, "wardpostctl"));
+  await publishVersion(ward, ann);
+  await ward.ctl("cluster", "upgrade");
+  await restarts(ann);
+  await ann.unlock();
+  await ann.sees("This version of Wardpost is too old");
+  assert.deepEqual(ann.faults, []);
+});
+
+// Only the full suite runs the tests below.
 
 /** The script and the device core of a built app. Each name holds the hash of its file. */
 function codeIn(folder) {
@@ -36,140 +70,129 @@ function runs(phone, folder) {
   });
 }
 
-test("an installed app of a release outlives the upgrade, updates itself and opens its store whole", async (t) => {
-  // This file is also loaded when none of its tests is selected, so the release is built only here.
-  const built = spawnSync(join(ROOT, "tools/build-released"), [RELEASE, `${RELEASE}-web`], { encoding: "utf8" });
-  skipped = built.status === NO_HISTORY && !STRICT && built.stderr;
-  if (skipped) return t.skip(skipped);
-  assert.equal(built.status, 0, built.stdout + built.stderr);
-  ward = new Ward();
-  const current = ward.web;
-  released = realpathSync(join(ROOT, `build/released-${RELEASE}-web`));
-  assert.equal(codeIn(released).length, 2);
-  assert.notDeepEqual(codeIn(released), codeIn(current));
+function serve(ward, app) {
+  rmSync(ward.app, { recursive: true });
+  cpSync(app, ward.app, { recursive: true });
+}
 
-  Object.assign(ward, { bin: join(ROOT, `build/released-${RELEASE}/bin`), web: released });
+/** Starts a release, in whose app Ann has not looked at a message and a STAT. Returns nothing if the test is skipped. */
+async function startRelease(t, release) {
+  // This file is also loaded when none of its tests is selected, so the release is built only here.
+  const built = spawnSync(join(ROOT, "tools/build-released"), [release, `${release}-web`], { encoding: "utf8" });
+  if (built.status === NO_HISTORY && !STRICT) return t.skip(built.stderr);
+  assert.equal(built.status, 0, built.stdout + built.stderr);
+  const ward = new Ward();
+  t.after(() => ward.stop());
+  const apps = { current: ward.web, released: realpathSync(join(ROOT, `build/released-${release}-web`)) };
+  assert.equal(codeIn(apps.released).length, 2);
+  assert.notDeepEqual(codeIn(apps.released), codeIn(apps.current));
+
+  Object.assign(ward, { bin: join(ROOT, `build/released-${release}/bin`), web: apps.released });
   await ward.start();
   await ward.staff(["ann", "Ann", "", "", ""], ["cy", "Cy Young", "", "", ""], ["di", "Di Eng", "", "", ""]);
-  ann = await Phone.enrolled(ward, "ann");
-  const cy = await ward.terminal("cy");
-  const di = await ward.terminal("di");
-
-  async function exchange(text) {
-    await ann.send(text);
-    await ann.status(text, /Delivered|Read/);
-    await cy.wardpost("send", "ann", `re: ${text}`);
-    expected.push(text, `re: ${text}`);
-    await ann.shows(expected);
-  }
-
-  await ann.find("Cy Young");
-  await ann.attach(join(ROOT, "tests/fuzz/corpus/jpeg/baseline"));
-  await ann.page.getByRole("img", { name: "Photo to send" }).waitFor();
-  await exchange("left heel");
-  // It comes from a third person, because a reply would have to answer it.
+  await ward.ctl("policy", "set", "stat_deadline_s", "3600");
+  const ann = await Phone.enrolled(ward, "ann");
+  const [cy, di] = [await ward.terminal("cy"), await ward.terminal("di")];
+  await cy.wardpost("send", "ann", "unread", "--wait");
   await di.wardpost("send", "ann", "bed 4", "--lane", "stat", "--wait");
-  if (LEVEL >= 5) {
-    await di.wardpost("send", "ann", "bed 7", "--lane", "urgent", "--wait");
-    await ann.openPage("bed 7");
-    await ann.tap("Take");
-    await ann.status("bed 7", "Taken by you");
-    await ann.field.fill("typed on the page");
-    await ann.open("Cy Young");
-  }
+  await ann.lists(["bed 4"]);
   await ann.installed();
+  return { ward, ann, cy, di, apps };
+}
 
-  // The servers and the app that they serve are replaced under the open page.
+/** Replaces the servers and their app under the open page. The terminals start again in the current version. */
+async function upgradeServers({ ward, cy, di, apps }) {
+  for (const terminal of [cy, di]) await terminal.wardpost("stop");
   await ward.ctl("playground", "down");
-  rmSync(ward.app, { recursive: true });
-  cpSync(current, ward.app, { recursive: true });
+  serve(ward, apps.current);
   ward.bin = BIN;
   await ward.ctl("playground", "up");
-  const { before, feature_level: level } = await ward.ctl("cluster", "upgrade");
-  const { nodes } = await ward.ctl("node", "list");
-  assert.deepEqual([before, level], [LEVEL, nodes[0].level_max]);
-  await exchange("old app, new servers");
-  await runs(ann, released);
+}
 
-  await ward.gateways("kill");
-  await ann.send("queued across the update");
-  await ann.status("queued across the update", LEVEL >= 5 ? "Sending" : "Queued");
-  const draft = LEVEL >= 3 ? "an old draft" : "";
-  if (LEVEL >= 5) {
-    await ann.field.fill(draft);
-    await ann.toList();
-    await ann.row("Cy Young").getByText("Draft").waitFor();
-  } else if (draft) {
-    await ann.field.fill(draft);
-    await ann.open("Di Eng");
-    await ann.field.fill("typed under the STAT");
-    await ann.toList();
-    for (const name of ["Cy Young", "Di Eng"]) await ann.row(name).getByText("Draft").waitFor();
-  }
-  await ann.close();
-  await ward.gateways("start");
-  await ann.launch();
-  await runs(ann, current);
-  assert.deepEqual(await cy.texts("ann"), expected, "only the new code can have sent the queued message");
-  expected.push("queued across the update");
+/** Waits until the cluster has refused Ann's app. Her colleagues then write to her, and she tries to write to Cy. */
+async function writeWhileRefused({ ward, ann, cy, di, apps }, picture) {
+  const gatewayLog = join(ward.cluster, "gateway-1/log");
+  await eventually(() => assert.match(readFileSync(gatewayLog, "utf8"), /ann\/.*reason=version/));
+  await runs(ann, apps.released);
+  assert.equal((await ward.ctl("device", "list", "ann")).devices[0].outdated, true);
+  await cy.wardpost("send", "ann", "waited");
+  await di.wardpost("send", "ann", "bed 7", "--lane", "stat");
+  await ann.find("Cy Young");
+  await ann.send("queued");
+  await ann.toList();
+  await ann.allBanners();
+  await ann.sees("Not connected");
+  if (process.env.WP_WEB_PICTURES) await ann.page.screenshot({ path: join(ROOT, `build/screenshots/${picture}.png`) });
+  assert.deepEqual((await cy.texts("ann")).sort(), ["unread", "waited"]);
+}
 
-  await ann.unlock("000000");
-  await ann.sees("Wrong PIN");
+async function showsEverything({ ward, ann, cy, di, apps }) {
+  await runs(ann, apps.current);
   await ann.unlock();
+  await ann.lists(["bed 4", "bed 7"]);
   await ann.open("Cy Young");
-  await ann.shows(expected);
-  assert.equal(await ann.field.inputValue(), draft);
-  await ann.page.locator(".photo").click();
-  const photo = ann.page.getByRole("dialog").getByRole("img");
-  await eventually(async () => assert.deepEqual(await photo.evaluate(({ width, height }) => [width, height]), [24, 16]));
-  await ann.tap("Close");
-  if (LEVEL >= 5) {
-    await ann.lists(["bed 4", "bed 7"]);
-    await ann.openPage("bed 7");
-    await ann.status("bed 7", "Taken by you");
-    assert.equal(await ann.field.inputValue(), "typed on the page");
-  } else if (draft) {
-    await ann.open("Di Eng");
-    assert.equal(await ann.field.inputValue(), "typed under the STAT");
+  await eventually(async () => assert.deepEqual((await ann.texts()).sort(), ["queued", "unread", "waited"]));
+  await eventually(async () => assert.ok((await cy.texts("ann")).includes("queued")));
+  for (const page of ["bed 4", "bed 7"]) {
+    await ann.openPage(page);
+    await ann.tap("Take");
+    await eventually(async () => assert.equal((await di.history("ann")).find(({ text }) => text === page).acknowledged?.person, "ann"));
   }
-  await ann.openPage("bed 4");
-  assert.equal(await ann.field.inputValue(), "");
-  await ann.tap("Take");
-  await eventually(async () => assert.equal((await di.history("ann"))[0].acknowledged?.person, "ann"));
-  await ann.open("Cy Young");
-  await exchange("new app");
-  assert.deepEqual(await cy.texts("ann"), expected);
+  await eventually(async () => assert.equal((await ward.ctl("device", "list", "ann")).devices[0].outdated, false));
   assert.deepEqual(ann.faults, []);
+}
+
+test("the app of 0.5.0 is refused, updates at its next start, and shows every message and STAT", async (t) => {
+  const scene = await startRelease(t, "0.5.0");
+  if (!scene) return;
+  await upgradeServers(scene);
+  await writeWhileRefused(scene, "refused-0.5.0");
+
+  await scene.ann.close();
+  await scene.ann.launch();
+
+  await showsEverything(scene);
 });
 
-test("it can then unlock with a face or finger, and the release still opens its files with the PIN", async (t) => {
-  if (skipped) return t.skip(skipped);
-  await ann.field.fill("a draft");
-  await ann.toList();
-  await ann.sees("Draft");
-  await Authenticator.attach(ann);
-  await ann.tap("Settings");
-  await ann.tap("Unlock with face or finger");
-  await ann.page.getByLabel("Current PIN").fill(PIN);
-  await ann.tap("Use face or finger");
-  await ann.button("Stop using face or finger").waitFor();
-  await ann.page.reload();
+test("the app of 0.6.0 works until the level rises, is then refused, updates with a tap, and shows everything", async (t) => {
+  const scene = await startRelease(t, "0.6.0");
+  if (!scene) return;
+  const { ward, ann, di } = scene;
+  await upgradeServers(scene);
+  await di.wardpost("send", "ann", "old app, new servers", "--wait");
+  const { devices } = await ward.ctl("cluster", "upgrade");
+  assert.ok(devices.some(({ user, release, waited_for: isWaitedFor }) => user === "ann" && release === "0.6.0" && isWaitedFor));
+  await writeWhileRefused(scene, "refused-0.6.0");
+
+  await ann.page.evaluate(() => document.dispatchEvent(new Event("visibilitychange"))); // She takes the phone out.
+  await ann.tap("A new version is ready. Restart now");
+
+  await showsEverything(scene);
+});
+
+test("until the level rises, the app of 0.6.0 opens what the current one has stored", async (t) => {
+  const scene = await startRelease(t, "0.6.0");
+  if (!scene) return;
+  const { ward, ann, cy, apps } = scene;
+  await upgradeServers(scene);
+  await ann.close();
+  await ann.launch();
+  await runs(ann, apps.current);
+  await ann.unlock();
   await ann.open("Cy Young");
-  await ann.shows(expected);
-  assert.equal(await ann.field.inputValue(), "a draft");
+  await ann.send("new app");
+  await eventually(async () => assert.ok((await cy.texts("ann")).includes("new app")));
 
   await ann.close();
   await ward.gateways("kill");
-  rmSync(ward.app, { recursive: true });
-  cpSync(released, ward.app, { recursive: true });
+  serve(ward, apps.released);
   await ward.gateways("start");
-  // A release that knows biometrics asks for one. Without an authenticator, the browser's own dialog would cover the page.
-  await ann.launch("about:blank");
-  await Authenticator.attach(ann);
-  await ann.page.goto(ward.url);
-  await runs(ann, released);
+  await ann.launch();
+
+  await runs(ann, apps.released);
   await ann.unlock();
   await ann.open("Cy Young");
-  await ann.shows(expected);
+  await cy.wardpost("send", "ann", "old app");
+  await ann.shows(["unread", "new app", "old app"]);
   assert.deepEqual(ann.faults, []);
 });

@@ -110,7 +110,7 @@ function Details({ address }: { address: string }): VNode {
   );
 }
 
-/** The numbers are read only on request: they are private, and some roles and older clusters are refused. */
+/** The numbers are read only on request: they are private, and some roles are refused. */
 export function RingNumbers({ address }: { address: string }): VNode {
   const [open, setOpen] = useState(false);
   return (

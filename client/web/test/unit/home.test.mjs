@@ -54,3 +54,15 @@ test("an app that starts offline takes its roles from the notices, in the order 
   const announced = app.announcedIn([notice("role-ended", "%renal", 9), notice("role", "%renal", 8), notice("role", "%cardio", 10)]);
   assert.deepEqual(app.afterAnswer(app.NONE, SILENCE, announced, at(12)).held, [{ chat: "%cardio", until: at(20), mine: true }]);
 });
+
+test("the app updates unasked only if that stops no message, or if the cluster has refused it", () => {
+  const moment = (state, { link = false, over = false } = {}) => app.updateMomentOf({ enrolled: true, pin: true, ...state }, link, over);
+  assert.equal(moment({}), "never");
+  assert.equal(moment({ locked: true }), "in-a-pause");
+  assert.equal(moment({ pin: false }), "before-use");
+  assert.equal(moment({ enrolled: false }), "before-use");
+  assert.equal(moment({ enrolled: false }, { link: true }), "never");
+  assert.equal(moment({ obstacle: "version" }), "at-once");
+  assert.equal(moment({ enrolled: false, obstacle: "version" }, { link: true }), "at-once");
+  assert.equal(moment({ obstacle: "version" }, { over: true }), "never");
+});
