@@ -199,22 +199,14 @@ uint32_t wp_store_lag(struct wp_store *store)
     return tables_lag > body_lag ? tables_lag : body_lag;
 }
 
-void wp_store_brake_set(struct wp_store *store, bool on)
-{
-    __atomic_store_n(&store->behind.brake_off, !on, __ATOMIC_RELAXED);
-}
-
-/* At the largest lag it works even when it is off. The throttle has not helped then, as when a replica
- * catches up, and the next step would be a stall that outlasts an election timeout. */
+/* Only at the largest lag. The throttle has not helped then, as when a replica catches up, and the next step
+ * would be a stall that outlasts an election timeout. */
 static void brake(struct wp_store *store, uint64_t grown_bytes)
 {
-    const struct wp_behind *behind = &store->behind;
-    uint64_t lag = wp_store_lag(store);
-    if (lag < WP_BEHIND_LAG_MAX && __atomic_load_n(&behind->brake_off, __ATOMIC_RELAXED)) {
+    if (wp_store_lag(store) < WP_BEHIND_LAG_MAX) {
         return;
     }
-    uint64_t rest_us =
-        behind->brake_us_per_kib * grown_bytes * lag * lag / (1024 * WP_BEHIND_LAG_MAX * WP_BEHIND_LAG_MAX);
+    uint64_t rest_us = store->behind.brake_us_per_kib * grown_bytes / 1024;
     rest_us = rest_us < BRAKE_US_MAX ? rest_us : BRAKE_US_MAX;
     if (rest_us >= BRAKE_US_MIN) {
         const struct timespec rest = {0, (long)rest_us * 1000};
@@ -223,12 +215,11 @@ static void brake(struct wp_store *store, uint64_t grown_bytes)
     }
 }
 
-/* While writers are throttled instead of braked, one table may use the memory of all: to settle it on the
+/* Writers are throttled, so one table may use the memory of all: to settle it on the
  * caller's thread takes seconds on a slow disk, and the lag would not even have begun. */
 static bool throttle_has_room(const struct wp_behind *behind)
 {
-    return __atomic_load_n(&behind->brake_off, __ATOMIC_RELAXED) &&
-           __atomic_load_n(&behind->open_bytes, __ATOMIC_RELAXED) <= LATE_FACTOR * behind->bytes_max;
+    return __atomic_load_n(&behind->open_bytes, __ATOMIC_RELAXED) <= LATE_FACTOR * behind->bytes_max;
 }
 
 int wp_state_commit(struct wp_store *store, struct wp_state_batch *batch, uint32_t number,

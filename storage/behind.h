@@ -7,7 +7,7 @@
  *     commit -> open table --(full, flush, iteration)--> settling --> batch of the body
  *
  * When the tables together, or the body, lag, wp_store_lag says so, and the router slows its gateways down. If
- * it cannot, commits are braked: each rests for what it adds, with the square of the lag. Either leaves processor
+ * that does not help, commits are braked at the largest lag: each rests for what it adds. Either leaves processor
  * and disk to who is behind, long before a commit has to wait for a whole table.
  *
  * Any thread; commits of one shard come from one thread at a time. Private to storage/. */
@@ -37,7 +37,6 @@ struct wp_behind {
     uint64_t logged_bytes;     /* of log entries since then; atomic */
     uint64_t brake_us_per_kib; /* at the largest lag; the body may set it before the first commit */
     uint32_t body_lag;         /* set by the body; atomic */
-    bool brake_off;            /* atomic */
     uint32_t due_from;         /* where wp_behind_settle_due goes on */
 };
 

@@ -103,7 +103,7 @@ void wp_state_delete_run(struct wp_state_batch *batch, struct wp_slice first, ui
 /* Applies the batch as one; readers see all or nothing. The batch is cleared. `applied` = the shard's log
  * index and term after this batch, which stand and fall with it. Written behind: what came and went since the
  * last write never reaches the disk, and after a crash each shard is at a position of its own. While that
- * writing lags, it may rest for up to 20 ms (wp_store_brake_set). WP_OK or a failure that is also reported to on_failure.
+ * writing lags fully, it may rest for up to 20 ms. WP_OK or a failure that is also reported to on_failure.
  */
 int wp_state_commit(struct wp_store *store, struct wp_state_batch *batch, uint32_t shard,
     uint64_t applied_index, uint64_t applied_term);
@@ -280,9 +280,6 @@ void wp_store_disk(struct wp_store *store, struct wp_store_disk *ret_disk);
 
 /* How far writing state is behind: 0 while it keeps up, 100 just before a commit would have to wait. Cheap. */
 uint32_t wp_store_lag(struct wp_store *store);
-/* Whether commits sleep while state lags, as they do after an open. Turn it off only while something else slows
- * the writers down; they still sleep at a lag of 100. Any thread. */
-void wp_store_brake_set(struct wp_store *store, bool on);
 /* An upper estimate of the bytes of all queued messages. When their files are much larger, the store reclaims
  * space in the background. Any thread. */
 void wp_store_queued_set(struct wp_store *store, uint64_t bytes);

@@ -12,7 +12,7 @@ wp_wrap(test_wakeup_turns wp_link_send wp_shard_serves wp_reactor_time wp_dispat
 wp_wrap(test_router_level wp_command_find wp_group_lease_ms wp_meta_level)
 wp_wrap(test_router_removal wp_group_leading wp_group_term wp_group_replica wp_replica_last_index wp_group_destroy
   wp_shard_evict wp_log_submit)
-wp_wrap(test_router_throttle wp_store_lag wp_store_brake_set)
+wp_wrap(test_router_throttle wp_store_lag)
 wp_wrap(test_router_upgrade wp_clock_wall_ms)
 wp_wrap(test_machine_level wp_command_find)
 

@@ -162,7 +162,6 @@ void wp_client_submit(
     struct wp_client *client, struct wp_session_turn *turn, const struct wp_session_effect *effect);
 
 int wp_client_push_batch(struct wp_client *client, uint32_t shard, const struct wp_submit_batch *batch);
-/* Whether bodies that are not text are sealed as they are instead of being refused. */
 
 /* team.c: the shard of a team tells who is to get a copy, or refuses the sender. */
 void wp_gateway_on_members(struct wp_gateway *gateway, const Wp__SubmitReply *reply);

@@ -11,8 +11,6 @@
 #include "router/reactor/policy.h"
 #include "router/reactor/replicas/meta.h"
 
-/* A minute less than a request lasts, so that a confirmation cannot arrive late and become a first request. */
-
 struct wipe {
     char user[WP_NAME_SIZE_MAX + 1];
     char device[WP_NAME_SIZE_MAX + 1];

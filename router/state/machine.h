@@ -473,13 +473,14 @@ struct wp_user_view {
 };
 void wp_machine_users_each(const struct wp_machine *machine,
     void (*each)(void *context, const struct wp_user_view *view), void *context);
-/* Calls `each` for every device of `user` that is not removed; WP_E_NOT_FOUND without the user. */
+
 /* What an enrolled device's latest prekey says about its client. All zero without a prekey. */
 struct wp_client_release {
     uint32_t level;                  /* The highest feature level that it is known to support. */
     char name[WP_VERSION_TEXT_SIZE]; /* Empty if it is older than 0.6.0, as far as the prekey shows. */
 };
 
+/* Calls `each` for every device of `user` that is not removed; WP_E_NOT_FOUND without the user. */
 struct wp_device_detail {
     const char *device;
     uint32_t number;

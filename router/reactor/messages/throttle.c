@@ -94,7 +94,6 @@ static void rates_tell(struct shard *shard, const struct wp_throttle_rates *rate
 static void store_watch(struct wp_reactor *reactor, uint32_t lag)
 {
     struct throttle *state = reactor->services[WP_SERVICE_throttle];
-    wp_store_brake_set(reactor->config.store, false);
     wp_metric_set(WP_M_STORAGE_LAG, lag);
     if (lag > 0 && state->ticked_ms > 0) {
         wp_metric_add(WP_M_BRAKED, (reactor->mono_ms - state->ticked_ms) * 1000);

@@ -13,15 +13,6 @@ uint32_t __wrap_wp_store_lag(struct wp_store *store)
     return __atomic_load_n(&lag, __ATOMIC_RELAXED);
 }
 
-static bool brake_on; /* Atomic. */
-
-void __wrap_wp_store_brake_set(struct wp_store *store, bool on);
-void __wrap_wp_store_brake_set(struct wp_store *store, bool on)
-{
-    (void)store;
-    __atomic_store_n(&brake_on, on, __ATOMIC_RELAXED);
-}
-
 static struct router router;
 static struct gateway gateway;
 
@@ -29,7 +20,6 @@ static int set_up(void **state)
 {
     (void)state;
     lag = 0;
-    brake_on = true;
     router_init(&router);
     router.shard_count = router.reactor_count = 1;
     router_up(&router);
@@ -54,7 +44,6 @@ TEST(a_rate_is_repeated_until_the_lag_ends)
     uint64_t rate = wp_throttle_rates(50, 0, 1).routine_bytes_per_s;
     assert_int_equal(gateway_next(&gateway, WP_FRAME_THROTTLE)->number, rate);
     assert_int_equal(gateway_next(&gateway, WP_FRAME_THROTTLE)->number, rate);
-    assert_false(__atomic_load_n(&brake_on, __ATOMIC_RELAXED));
     __atomic_store_n(&lag, 0, __ATOMIC_RELAXED);
     for (int repeats = 0; gateway_next(&gateway, WP_FRAME_THROTTLE)->number != 0; repeats++) {
         assert_true(repeats < 100);

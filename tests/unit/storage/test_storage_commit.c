@@ -510,33 +510,19 @@ static uint64_t braked_us(struct wp_store *into, uint32_t shard, uint64_t index)
     return rest_us;
 }
 
-static void commits_are_braked_little_by_little_before_rocksdb_holds_them_up(void **state)
+static void the_brake_leaves_all_but_the_largest_lag_to_the_throttle(void **state)
 {
     (void)state;
     assert_int_equal(wp_behind_lag(36, 36, 60), 0);
     assert_int_equal(wp_behind_lag(48, 36, 60), WP_BEHIND_LAG_MAX / 2);
     assert_int_equal(wp_behind_lag(1000, 36, 60), WP_BEHIND_LAG_MAX);
-    assert_int_equal(braked_us(store, 1, 1), 0);
-    uint64_t rest_us = 0;
-    for (unsigned i = 2; i <= 9 && rest_us == 0; i++) { /* the keeper may release the brake in between */
-        __atomic_store_n(&store->behind.body_lag, WP_BEHIND_LAG_MAX / 2, __ATOMIC_RELAXED);
-        rest_us = braked_us(store, 1, i);
-    }
-    assert_in_range(rest_us, 16 * ROCKS_BRAKE_US_PER_KIB / 4, 20 * ROCKS_BRAKE_US_PER_KIB / 4);
-}
-
-static void a_brake_that_is_off_leaves_all_but_the_largest_lag_to_the_throttle(void **state)
-{
-    (void)state;
     struct wp_store *lagging = wp_sim_create();
     lagging->behind.brake_us_per_kib = 10;
     lagging->behind.body_lag = WP_BEHIND_LAG_MAX - 1;
     assert_int_equal(wp_store_lag(lagging), WP_BEHIND_LAG_MAX - 1);
-    assert_true(braked_us(lagging, 1, 1) > 0);
-    wp_store_brake_set(lagging, false);
-    assert_int_equal(braked_us(lagging, 1, 2), 0);
+    assert_int_equal(braked_us(lagging, 1, 1), 0);
     lagging->behind.body_lag = WP_BEHIND_LAG_MAX;
-    assert_true(braked_us(lagging, 1, 3) > 0);
+    assert_in_range(braked_us(lagging, 1, 2), 16 * 10, 20 * 10);
     wp_store_close(&lagging);
 }
 
@@ -548,35 +534,7 @@ static void settle_never(struct wp_store *of, uint32_t lag)
     lag_told = lag;
 }
 
-static void commits_are_braked_little_by_little_before_one_has_to_settle_its_table(void **state)
-{
-    (void)state;
-    struct wp_store *stuck = wp_sim_create();
-    struct wp_store_body body = *stuck->body;
-    body.settle_soon = settle_never;
-    stuck->body = &body;
-    stuck->behind.bytes_max = MIB; /* a quarter of it for each of three shards */
-    stuck->behind.brake_us_per_kib = 10;
-    uint64_t index = 0, rest_us = 0;
-    assert_int_equal(braked_us(stuck, 2, 1) + braked_us(stuck, 3, 1), 0);
-    do { /* one shard alone is not braked */
-        assert_int_equal(braked_us(stuck, 1, ++index), 0);
-    } while (index < 1000 && wp_behind_moved(stuck, 1));
-    assert_int_equal(lag_told, WP_BEHIND_LAG_MAX);
-    assert_false(wp_behind_moved(stuck, 1));
-    while (index < 1000 && rest_us < 150) {
-        index++;
-        uint64_t next_us = braked_us(stuck, (uint32_t)(1 + index % 3), index);
-        assert_in_range(next_us, rest_us, stuck->behind.open_bytes < 3 * MIB / 2 ? 0 : rest_us + 60);
-        rest_us = next_us;
-    }
-    assert_in_range(stuck->behind.open_bytes, 5 * MIB / 2, 3 * MIB);
-    assert_int_equal(wp_behind_settle_all(stuck), WP_OK);
-    assert_int_equal(stuck->behind.open_bytes, 0);
-    wp_store_close(&stuck);
-}
-
-static void without_the_brake_one_busy_shard_lags_fully_before_it_has_to_settle(void **state)
+static void one_busy_shard_lags_fully_before_it_has_to_settle(void **state)
 {
     (void)state;
     struct wp_store *stuck = wp_sim_create();
@@ -584,7 +542,6 @@ static void without_the_brake_one_busy_shard_lags_fully_before_it_has_to_settle(
     body.settle_soon = settle_never;
     stuck->body = &body;
     stuck->behind.bytes_max = MIB;
-    wp_store_brake_set(stuck, false);
     uint64_t index = 0;
     uint32_t lag = 0;
     assert_int_equal(braked_us(stuck, 2, 1) + braked_us(stuck, 3, 1), 0);
@@ -593,6 +550,7 @@ static void without_the_brake_one_busy_shard_lags_fully_before_it_has_to_settle(
         assert_int_equal(braked_us(stuck, 1, ++index), 0);
     } while (index < 1000 && wp_behind_moved(stuck, 1));
     assert_int_equal(lag, WP_BEHIND_LAG_MAX);
+    assert_int_equal(lag_told, WP_BEHIND_LAG_MAX);
     assert_in_range(index * 16 * 1024, 3 * MIB, 5 * MIB); /* the memory is still bounded */
     wp_store_close(&stuck);
 }
@@ -658,10 +616,8 @@ int main(void)
         STEP(a_long_log_is_a_reason_to_flush),
         STEP(tables_are_settled_during_a_flush),
         STEP(a_write_stop_during_a_flush_is_no_failure),
-        STEP(commits_are_braked_little_by_little_before_rocksdb_holds_them_up),
-        STEP(commits_are_braked_little_by_little_before_one_has_to_settle_its_table),
-        STEP(a_brake_that_is_off_leaves_all_but_the_largest_lag_to_the_throttle),
-        STEP(without_the_brake_one_busy_shard_lags_fully_before_it_has_to_settle),
+        STEP(the_brake_leaves_all_but_the_largest_lag_to_the_throttle),
+        STEP(one_busy_shard_lags_fully_before_it_has_to_settle),
         STEP(background_threads_come_forward_when_they_are_far_behind),
         STEP(a_batch_serves_again_without_its_rows),
         STEP(a_batch_larger_than_all_tables_gives_its_memory_back),
