@@ -109,8 +109,7 @@ int wp_letters_seal(struct wp_letters *letters, const struct wp_bench_identity *
     const struct wp_load_config *config = letters->config;
     char recipient[WP_NAME_SIZE_MAX + 1];
     struct wp_bench_name from = wp_bench_name_of(sender), after = {0}, until = {0};
-    struct wp_letter_bound bound = {
-        from.user, from.device, recipient, message->kind == WP_TRAFFIC_TEAM, {}};
+    struct wp_letter_bound bound = {from.user, from.device, recipient, message->kind == WP_TRAFFIC_TEAM, {}};
     wp_traffic_recipient(config, message, recipient);
     memcpy(bound.id, message->id, WP_UUID_SIZE);
 

@@ -76,7 +76,8 @@ struct wp_health_reports {
 void wp_health_reports_put(
     struct wp_health_reports *reports, const char *node, const Wp__Health *health, uint64_t now_ms);
 /* Returns NULL if the machine has no report. */
-const struct wp_health_report *wp_health_reports_find(const struct wp_health_reports *reports, const char *node);
+const struct wp_health_report *wp_health_reports_find(
+    const struct wp_health_reports *reports, const char *node);
 /* Drops the reports that are older than WP_HEALTH_FRESH_MS. */
 void wp_health_reports_expire(struct wp_health_reports *reports, uint64_t now_ms);
 

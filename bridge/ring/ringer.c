@@ -313,8 +313,7 @@ static void on_timer(uv_timer_t *timer)
     struct wp_dispatcher_status status = wp_dispatcher_status(ringer->dispatcher);
     wp_metric_set(WP_M_BRIDGE_RINGS_WAITING, status.waiting);
     if (status.refusal && status.refusal != ringer->refusal) {
-        wp_log(WP_LOG_WARN, "ringer_refused",
-            "reason=%s text=\"it needs wardpostctl policy set ringer %s\"",
+        wp_log(WP_LOG_WARN, "ringer_refused", "reason=%s text=\"it needs wardpostctl policy set ringer %s\"",
             wp_error_slug(status.refusal), ring->account);
     }
     ringer->refusal = status.refusal;

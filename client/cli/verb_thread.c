@@ -122,7 +122,8 @@ void wp_hand_over_print(const struct wp_command *command, struct wp_talk *talk, 
         if (strcmp(step, "forward") == 0) {
             printf("    to pass it on, run: wardpost forward %s %s --hand-over\n", id, successor);
         } else if (strcmp(step, "follow") == 0) {
-            printf("    nobody has taken it, so it goes with its role; to check, run: wardpost status %s\n", id);
+            printf(
+                "    nobody has taken it, so it goes with its role; to check, run: wardpost status %s\n", id);
         } else if (strcmp(step, "answer") == 0) {
             printf("    nobody has taken it; to take it, run: wardpost ack %s\n", id);
         } else {

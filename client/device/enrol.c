@@ -335,7 +335,8 @@ static void show_event(void *context, const struct wp_connection_event *event)
     } else if (event->kind == WP_CONNECTION_ANSWER && !event->error) {
         devices_handle(service, event->answer.payload);
     } else if (event->kind == WP_CONNECTION_REFUSED) {
-        service->obstacle = event->error == WP_E_VERSION ? WP_E_VERSION : WP_OK; /* The app then updates itself. */
+        service->obstacle =
+            event->error == WP_E_VERSION ? WP_E_VERSION : WP_OK; /* The app then updates itself. */
         refusal_handle(service, event->error ? event->error : WP_E_DENIED);
     }
 }

@@ -1,4 +1,5 @@
-/* The router decides what the level waits for (router/admin/upgrade.c), and this file puts that into words. */
+/* The router decides what the level waits for (router/admin/upgrade.c), and this file puts that into words.
+ */
 #include "ctl/cluster/upgrade.h"
 
 #include <stdio.h>
@@ -42,7 +43,8 @@ static void due_print(const json_t *upgrade)
     struct tm parts;
     time_t due_s = wp_json_number(upgrade, "due_ms") / 1000;
     (void)strftime(text, sizeof text, "%a %Y-%m-%d %H:%M %Z", localtime_r(&due_s, &parts));
-    printf("it rises to %lld on %s, unless a server restarts or an old device connects. That ends any rollback\n",
+    printf(
+        "it rises to %lld on %s, unless a server restarts or an old device connects. That ends any rollback\n",
         wp_json_number(upgrade, "level"), text);
 }
 
@@ -59,9 +61,11 @@ static void waits_print(const json_t *upgrade)
             wp_json_true(server, "absent") ? "not connected" : "not running the new release yet");
     }
     devices_print(json_object_get(upgrade, "devices"));
-    json_int_t more = wp_json_number(upgrade, "devices_waited_for") - (json_int_t)wp_json_count(upgrade, "devices");
+    json_int_t more =
+        wp_json_number(upgrade, "devices_waited_for") - (json_int_t)wp_json_count(upgrade, "devices");
     if (more > 0) {
-        printf("  %lld more device%s; see wardpostctl cluster upgrade --dry-run\n", more, more == 1 ? "" : "s");
+        printf(
+            "  %lld more device%s; see wardpostctl cluster upgrade --dry-run\n", more, more == 1 ? "" : "s");
     }
     if (wp_json_count(upgrade, "missing_shards") > 0 && json_array_size(servers) == 0) {
         puts("  a shard that does not answer");
@@ -71,7 +75,8 @@ static void waits_print(const json_t *upgrade)
 void ctl_feature_level_print(const json_t *view)
 {
     const json_t *upgrade = json_object_get(view, "upgrade");
-    printf("Feature level %lld%s", wp_json_number(view, "feature_level"), json_is_object(upgrade) ? "; " : "\n");
+    printf(
+        "Feature level %lld%s", wp_json_number(view, "feature_level"), json_is_object(upgrade) ? "; " : "\n");
     if (wp_json_number(upgrade, "due_ms")) {
         due_print(upgrade);
     } else if (json_is_object(upgrade)) {
@@ -116,8 +121,8 @@ int ctl_cluster_upgrade(const struct ctl_arguments *arguments)
     struct ctl_access *access;
     json_t *answer = NULL;
     WP_TRY(ctl_access_open(arguments, &access));
-    int error =
-        wp_operator_call(access->op, "GET", "/v1/cluster/upgrade", NULL, &answer, access->text, sizeof access->text);
+    int error = wp_operator_call(
+        access->op, "GET", "/v1/cluster/upgrade", NULL, &answer, access->text, sizeof access->text);
     int status = CTL_OK;
     if (error && (error != WP_E_NOT_FOUND || arguments->dry_run)) { /* A router of 0.6.0 has no list. */
         status = ctl_fail(ctl_exit_of(error), "%s", access->text);
@@ -131,7 +136,8 @@ int ctl_cluster_upgrade(const struct ctl_arguments *arguments)
     } else if (!status && arguments->json) {
         ctl_print_json(answer);
     } else if (!status) {
-        puts(wp_json_count(upgrade, "devices") ? "nothing was changed" : "no device would be refused; nothing was changed");
+        puts(wp_json_count(upgrade, "devices") ? "nothing was changed"
+                                               : "no device would be refused; nothing was changed");
     }
     json_decref(answer);
     ctl_access_close(&access);

@@ -171,7 +171,8 @@ void ctl_plan_print(const json_t *plan, bool restore)
         "Devices with a PIN that must enrol again, unless they or another router still have their share",
         json_object_get(affected, "without_share"));
     if (wp_json_true(plan, "raises_level")) {
-        puts("  - Servers and clients of earlier releases. They are refused, because the feature level rises.");
+        puts(
+            "  - Servers and clients of earlier releases. They are refused, because the feature level rises.");
     }
     journal_print(json_object_get(plan, "journal"));
     names_print(

@@ -9,7 +9,6 @@
 /* What warnings say about an address with a target and no device. */
 #define CTL_RING_ONLY "is rung for a STAT but cannot read or acknowledge it"
 
-
 /* Reads all rows as a new object, by address. After a failure it has those of the shards that answered. */
 [[nodiscard]] int ctl_rings_get(struct ctl_access *access, json_t **ret_rows);
 

@@ -36,9 +36,8 @@ static const struct role {
 #define GATEWAY (&roles[1])
 
 static const char *const other_units[] = {"wardpost-archive.service", "wardpost-backup.service",
-    "wardpost-clock-wait.service", "wardpost-console.service",
-    "wardpost-directory.service", "wardpost-journal@*.service", "wardpost-schedules.service",
-    "wardpost-sign-in.service"};
+    "wardpost-clock-wait.service", "wardpost-console.service", "wardpost-directory.service",
+    "wardpost-journal@*.service", "wardpost-schedules.service", "wardpost-sign-in.service"};
 #define OTHER_COUNT (sizeof other_units / sizeof other_units[0])
 
 struct bundle {

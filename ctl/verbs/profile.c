@@ -42,7 +42,9 @@ int ctl_profile_send(const struct ctl_arguments *arguments, json_t *profile)
 {
     char path[128];
     (void)snprintf(path, sizeof path, "/v1/users/%s/profile", arguments->name);
-    return json_object_size(profile) == 0 ? CTL_OK : ctl_call_once(arguments, "POST", path, json_incref(profile), NULL);
+    return json_object_size(profile) == 0
+               ? CTL_OK
+               : ctl_call_once(arguments, "POST", path, json_incref(profile), NULL);
 }
 
 [[nodiscard]] static int user_set(const struct ctl_arguments *arguments)

@@ -27,7 +27,8 @@ static struct admin_answer backup_begin(struct wp_admin *admin, const struct adm
         .shard_count = config->shard_count,
         .cluster_id = strtoull(config->cluster_id, NULL, 16),
         .time_ms = wp_clock_wall_ms()};
-    error = manifest.level < WP_FEATURE_LEVEL_FLOOR ? WP_E_UNAVAILABLE : WP_OK; /* Or there is no roster yet. */
+    error =
+        manifest.level < WP_FEATURE_LEVEL_FLOOR ? WP_E_UNAVAILABLE : WP_OK; /* Or there is no roster yet. */
     wp_roster_release(&roster);
     if (error) {
         return admin_failure(error);

@@ -1,10 +1,11 @@
-/* Finds what the feature level waits for. The servers and the calendar are judged in cluster/meta/upgrade.h, and the
- * devices here: an outdated one holds the level back if it has connected within a day, or if its owner holds a role
- * within the next day. One that is refused already holds nothing back.
+/* Finds what the feature level waits for. The servers and the calendar are judged in cluster/meta/upgrade.h,
+ * and the devices here: an outdated one holds the level back if it has connected within a day, or if its
+ * owner holds a role within the next day. One that is refused already holds nothing back.
  *
  * 1. A shard that does not answer holds the level back, because it may have such a device.
  * 2. Every router judges, so that each can say the same. Only the leader of the meta group acts.
- * 3. It acts through the route of `cluster upgrade`, which checks the servers again and writes the audit record. */
+ * 3. It acts through the route of `cluster upgrade`, which checks the servers again and writes the audit
+ * record. */
 #include "router/admin/upgrade.h"
 
 #include <stdio.h>
@@ -41,10 +42,10 @@ static void device_add(void *context, const struct wp_outdated_device *device)
     const struct shard_survey *survey = context;
     bool is_recent = device->seen_ms + DAY_MS > survey->now_ms ||
                      wp_dispatch_device_attached(survey->dispatch, device->mailbox, device->number);
-    json_array_append_new(survey->devices,
-        json_pack("{s:s, s:s, s:s?, s:b, s:b}", "user", device->user, "device", device->device, "release",
-            device->release.name[0] ? device->release.name : NULL, "refused",
-            device->release.level < WP_FEATURE_LEVEL_FLOOR, "recent", is_recent));
+    json_array_append_new(
+        survey->devices, json_pack("{s:s, s:s, s:s?, s:b, s:b}", "user", device->user, "device",
+                             device->device, "release", device->release.name[0] ? device->release.name : NULL,
+                             "refused", device->release.level < WP_FEATURE_LEVEL_FLOOR, "recent", is_recent));
 }
 
 static void holders_add(const struct shard_survey *survey, const struct wp_rota *rota)
@@ -102,7 +103,8 @@ static struct admin_answer shard_get(struct wp_admin *admin, const struct admin_
     } else if (!survey->devices) {
         answer = admin_not_leader(admin, request->shard);
     } else {
-        answer = admin_ok(200, json_pack("{s:o, s:o}", "devices", survey->devices, "holders", survey->holders));
+        answer =
+            admin_ok(200, json_pack("{s:o, s:o}", "devices", survey->devices, "holders", survey->holders));
         survey->devices = survey->holders = NULL;
     }
     admin_task_release(task);
@@ -158,11 +160,13 @@ static bool is_unfinished(const struct wp_overview *overview)
 }
 
 /* The devices are left to devices_survey. */
-static void survey_begin(struct wp_admin *admin, const struct wp_overview *overview, struct survey *ret_survey)
+static void survey_begin(
+    struct wp_admin *admin, const struct wp_overview *overview, struct survey *ret_survey)
 {
     char policy[WP_POLICY_VALUE_SIZE] = "";
     *ret_survey = (struct survey){.devices = json_array(), .missing_shards = json_array()};
-    ret_survey->is_held = admin_policy_text(admin, WP_POLICY_AUTO_UPGRADE, policy) || strcmp(policy, "on") != 0;
+    ret_survey->is_held =
+        admin_policy_text(admin, WP_POLICY_AUTO_UPGRADE, policy) || strcmp(policy, "on") != 0;
     wp_upgrade_servers_check(overview, &ret_survey->servers);
 }
 
@@ -190,11 +194,13 @@ static json_t *survey_pack(struct wp_admin *admin, const struct wp_overview *ove
     json_t *servers = json_array(), *devices = json_array();
     for (uint32_t i = 0; i < survey.servers.count; i++) {
         const struct wp_upgrade_server *server = &survey.servers.waited_for[i];
-        json_array_append_new(servers, json_pack("{s:s, s:b}", "name", server->name, "absent", server->is_absent));
+        json_array_append_new(
+            servers, json_pack("{s:s, s:b}", "name", server->name, "absent", server->is_absent));
     }
     for (size_t i = 0; i < json_array_size(survey.devices); i++) {
         json_t *device = json_array_get(survey.devices, i);
-        if (is_whole || (wp_json_true(device, "waited_for") && json_array_size(devices) < SUMMARY_DEVICES_MAX)) {
+        if (is_whole ||
+            (wp_json_true(device, "waited_for") && json_array_size(devices) < SUMMARY_DEVICES_MAX)) {
             json_array_append(devices, device);
         }
     }
@@ -202,8 +208,8 @@ static json_t *survey_pack(struct wp_admin *admin, const struct wp_overview *ove
     if (waits_only_for_time(&survey)) {
         due = json_integer((json_int_t)wp_upgrade_time_s(&survey.servers, overview->now_s) * 1000);
     }
-    json_t *packed = json_pack("{s:i, s:b, s:o, s:o, s:I, s:O, s:o}", "level", (int)WP_FEATURE_LEVEL_MAX, "held",
-        survey.is_held, "servers", servers, "devices", devices, "devices_waited_for",
+    json_t *packed = json_pack("{s:i, s:b, s:o, s:o, s:I, s:O, s:o}", "level", (int)WP_FEATURE_LEVEL_MAX,
+        "held", survey.is_held, "servers", servers, "devices", devices, "devices_waited_for",
         (json_int_t)survey.waited_count, "missing_shards", survey.missing_shards, "due_ms", due);
     survey_fini(&survey);
     return packed;
@@ -254,7 +260,8 @@ static bool level_raise(struct wp_admin *admin, uint32_t before)
     return is_raised;
 }
 
-/* Raises the level if that is due, and returns whether it is overdue. The shards are asked only if they matter. */
+/* Raises the level if that is due, and returns whether it is overdue. The shards are asked only if they
+ * matter. */
 static bool upgrade_advance(struct wp_admin *admin, const struct wp_overview *overview)
 {
     struct survey survey;
@@ -283,8 +290,8 @@ static void watch_run(void *context)
 int wp_admin_upgrade_watch_start(struct wp_admin *admin)
 {
     tzset(); /* localtime_r need not read the time zone itself. */
-    admin->upgrade_watch =
-        (struct admin_periodic){.name = "upgrade", .interval_s = INTERVAL_S, .run = watch_run, .context = admin};
+    admin->upgrade_watch = (struct admin_periodic){
+        .name = "upgrade", .interval_s = INTERVAL_S, .run = watch_run, .context = admin};
     return admin_periodic_start(&admin->upgrade_watch);
 }
 

@@ -8,7 +8,8 @@
 #include "cluster/meta/overview.h"
 #include "router/admin/admin.h"
 
-/* The member `upgrade` of GET /v1/cluster, which is null at this build's level. It may ask every shard's leader. */
+/* The member `upgrade` of GET /v1/cluster, which is null at this build's level. It may ask every shard's
+ * leader. */
 json_t *admin_upgrade_summary(struct wp_admin *admin, const struct wp_overview *overview);
 
 /* Starts the thread that raises the level. WP_OK or WP_E_NOMEM. */

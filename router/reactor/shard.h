@@ -93,7 +93,8 @@ struct waiter {
  * WP_E_UNAVAILABLE (the level is not known yet), WP_E_TOO_LARGE or WP_E_NOMEM. */
 [[nodiscard]] int wp_shard_command(
     struct shard *shard, uint8_t type, const ProtobufCMessage *message, const struct waiter *waiter);
-/* Whether the shard's log has yet to reach a feature level at which this build serves. False for the meta group. */
+/* Whether the shard's log has yet to reach a feature level at which this build serves. False for the meta
+ * group. */
 bool wp_shard_is_below_floor(const struct shard *shard);
 /* Proposes LEVEL with the cluster's feature level, as wp_shard_command does. */
 [[nodiscard]] int wp_shard_level_propose(struct shard *shard, const struct waiter *waiter);

@@ -103,9 +103,9 @@ json_t *wp_job_report(const struct wp_rebuild_job *job)
         job->backup_ms ? json_integer((json_int_t)job->backup_ms) : NULL, "replication",
         (int)job->roster->replication, "backup_replication",
         job->backup_replication ? json_integer(job->backup_replication) : NULL, "raises_level",
-        job->roster->feature_level < MAX(wp_meta_roster(job->rebuild->meta)->feature_level, WP_FEATURE_LEVEL_FLOOR),
-        "routers",
-        routers_json(job), "gateways", gateways_json(job->roster), "shards", shards, "journal",
+        job->roster->feature_level <
+            MAX(wp_meta_roster(job->rebuild->meta)->feature_level, WP_FEATURE_LEVEL_FLOOR),
+        "routers", routers_json(job), "gateways", gateways_json(job->roster), "shards", shards, "journal",
         journal_json(&job->replayed), "affected", "links_void", people.invited, "without_share",
         people.without_share, "transfers_lost", people.skipped);
 }

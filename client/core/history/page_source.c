@@ -26,7 +26,6 @@ bool wp_chat_forwards_as_page(const struct wp_row *row, const Wp__HomeMessage *m
 {
     bool has_text = !message->recall && !message->lost && !message->change && !row->is_damaged &&
                     row->state < WP__HOME_STATE__HOME_UNREADABLE;
-    return has_text &&
-           (message->mine || message->sealing == WP__SEALING__DEVICE) && message->page_key == 0 &&
+    return has_text && (message->mine || message->sealing == WP__SEALING__DEVICE) && message->page_key == 0 &&
            !wp_message_is_page(message) && !wp_group_id_of_chat(message->chat);
 }

@@ -79,8 +79,7 @@ static struct wp_queued_link *enqueue(struct wp_core *core, int64_t key, Wp__Hom
 static bool page_get(
     struct wp_core *core, const Wp__HomeMessage *message, struct wp_row *ret_row, Wp__HomeMessage **ret_page)
 {
-    return message->page_key != 0 &&
-           wp_message_get(core, message->page_key, ret_row, ret_page) == WP_OK &&
+    return message->page_key != 0 && wp_message_get(core, message->page_key, ret_row, ret_page) == WP_OK &&
            wp_page_can_travel(*ret_page);
 }
 
@@ -96,12 +95,12 @@ void wp_link_queue_add(struct wp_core *core, int64_t key)
 {
     struct wp_row row, page_row;
     Wp__HomeMessage *message, *page;
-    if (wp_message_get(core, key, &row, &message) != WP_OK ||
-        !page_get(core, message, &page_row, &page)) {
+    if (wp_message_get(core, key, &row, &message) != WP_OK || !page_get(core, message, &page_row, &page)) {
         return;
     }
     WP_ASSERT(message->mine && !message->link);
-    /* On a page from below feature level 6, a role can change hands while the list's version stays the same. */
+    /* On a page from below feature level 6, a role can change hands while the list's version stays the same.
+     */
     if (wp_message_is_follow_up(message) && wp_message_address(page).kind == WP_ADDRESS_ROLE) {
         list_expire(core, &page_row, page);
     }

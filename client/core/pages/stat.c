@@ -1046,8 +1046,8 @@ static void verdict_note(struct wp_core *core, int64_t key, enum list list, int 
 {
     struct wp_row row;
     Wp__HomeMessage *message;
-    if (key == 0 || list == UNSENT_RECALLS ||
-        wp_message_get(core, key, &row, &message) != WP_OK || !message->stat) {
+    if (key == 0 || list == UNSENT_RECALLS || wp_message_get(core, key, &row, &message) != WP_OK ||
+        !message->stat) {
         return;
     }
     Wp__HomeStat *stat = message->stat;

@@ -126,8 +126,8 @@ void wp_track_opened(struct wp_core *core, const struct wp_row *row, const Wp__H
 
 static bool can_be_followed(const Wp__HomeMessage *page)
 {
-    return strcmp(page->from, WP_SERVICE_NAME) != 0 &&
-           !wp_group_id_of_chat(page->chat) && !wp_page_has_home(page);
+    return strcmp(page->from, WP_SERVICE_NAME) != 0 && !wp_group_id_of_chat(page->chat) &&
+           !wp_page_has_home(page);
 }
 
 bool wp_track_taken(struct wp_core *core, const Wp__HomeMessage *page)

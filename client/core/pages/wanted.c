@@ -197,8 +197,7 @@ static enum admission admit(
     struct wp_core *core, const struct wp_thread *thread, char *person, uint64_t since_ms)
 {
     const Wp__HomeMessage *page = thread->page;
-    if (strcmp(person, page->from) == 0 ||
-        strcmp(person, core->identity.user) == 0) {
+    if (strcmp(person, page->from) == 0 || strcmp(person, core->identity.user) == 0) {
         return ADMITTED;
     }
     bool can_wait = core->now_ms - since_ms < LIST_WAIT_MS;
@@ -331,9 +330,7 @@ static bool request_serve(struct wp_core *core, const struct wp_row *entry, cons
     bool is_forged = wp_message_claims_person(core, page) && !page->unverified;
     request.is_unanswered = !is_forged && is_unanswered(core, &row, page);
     wp_thread_load(core, row.key, page, &thread);
-    if (thread.key != row.key ||
-        !(request.is_unanswered ||
-            is_among_people(core, &thread, request.person))) {
+    if (thread.key != row.key || !(request.is_unanswered || is_among_people(core, &thread, request.person))) {
         return true;
     }
     if (entry->state == WP_WANTED_DEVICES_AWAITED) {

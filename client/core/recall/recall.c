@@ -139,8 +139,7 @@ static Wp__Letter outline_make(const Wp__HomeMessage *message, ProtobufCBinaryDa
 static bool needs_confirming(struct wp_core *core, int64_t key, const Wp__HomeMessage *message)
 {
     struct wp_row row;
-    if (!wp_message_is_page(message) ||
-        wp_store_get(core->store, WP_TABLE_MESSAGES, key, &row) != WP_OK) {
+    if (!wp_message_is_page(message) || wp_store_get(core->store, WP_TABLE_MESSAGES, key, &row) != WP_OK) {
         return false;
     }
     bool is_read = row.state == WP__HOME_STATE__HOME_READ;

@@ -64,8 +64,7 @@ static bool act_fall_back(struct wp_core *core, int64_t key)
     struct wp_row row;
     Wp__HomeMessage *page;
     wp_arena_reset(&core->arena);
-    if (wp_message_get(core, key, &row, &page) != WP_OK || page->n_acts == 0 ||
-        wp_page_awaits_home(page)) {
+    if (wp_message_get(core, key, &row, &page) != WP_OK || page->n_acts == 0 || wp_page_awaits_home(page)) {
         return false;
     }
     Wp__HomeAct *queued = page->acts[0];

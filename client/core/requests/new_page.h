@@ -1,4 +1,5 @@
-/* The requests that begin a page in another way than by its lane or address (docs/reference/agent-pages.md). */
+/* The requests that begin a page in another way than by its lane or address (docs/reference/agent-pages.md).
+ */
 #ifndef WP_CORE_NEW_PAGE_H
 #define WP_CORE_NEW_PAGE_H
 

@@ -202,8 +202,8 @@ void wp_home_work_json_add(
     bool is_asker = wp_page_side(core, page) == WP_SIDE_ASKER;
     json_object_set_new(out, "side", json_string(is_asker ? "asker" : "answerer"));
     flag_add(out, "starts_urgent", wp_work_manner(core, page, work) == WP_MANNER_URGENT);
-    flag_add(out, "take_optional",
-        work->can_take && is_take_optional(page) && !work->home.summary.is_pressed);
+    flag_add(
+        out, "take_optional", work->can_take && is_take_optional(page) && !work->home.summary.is_pressed);
     if (page->overtaken_act) {
         json_object_set_new(out, "too_late", json_string(overtaken_of(page).request));
     }

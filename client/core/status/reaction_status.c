@@ -42,8 +42,7 @@ bool wp_reaction_is_possible(
     bool is_from_person = message->sealing == WP__SEALING__DEVICE && !message->change && !message->service &&
                           !wp_copy_is_unproven(message);
     bool lacks_page = message->lacks_page && message->thread && message->thread->is_chosen;
-    return !message->mine && has_text && is_from_person && !lacks_page &&
-           shows_reactions(core, row, message);
+    return !message->mine && has_text && is_from_person && !lacks_page && shows_reactions(core, row, message);
 }
 
 static bool is_sending(const struct wp_core *core, int64_t key)

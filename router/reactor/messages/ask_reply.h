@@ -17,7 +17,7 @@ struct ask_wait {
         char role[WP_NAME_SIZE_MAX + 1];
         char device[WP_NAME_SIZE_MAX + 1];
     };
-    uint8_t share[32];               /* to answer with: share.c */
+    uint8_t share[32]; /* to answer with: share.c */
     struct {
         uint8_t id[WP_UUID_SIZE];
     } page; /* this and the next: intake.c */

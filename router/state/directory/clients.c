@@ -1,4 +1,5 @@
-/* A prekey is stored as the device has signed it, so routers that do not know a field keep it all the same. */
+/* A prekey is stored as the device has signed it, so routers that do not know a field keep it all the same.
+ */
 #include "router/state/directory/clients.h"
 
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* The release of an enrolled device's client, as its latest prekey states it.
  *
- * From feature level 7, a client that is too old is refused until it has been updated, so it counts as a current one
- * that is switched off. Below that level, a page's rules depend on the clients of its people. For the state machine's
- * thread. */
+ * From feature level 7, a client that is too old is refused until it has been updated, so it counts as a
+ * current one that is switched off. Below that level, a page's rules depend on the clients of its people. For
+ * the state machine's thread. */
 #ifndef WP_ROUTER_STATE_DIRECTORY_CLIENTS_H
 #define WP_ROUTER_STATE_DIRECTORY_CLIENTS_H
 

@@ -28,8 +28,8 @@
     return WP_OK;
 }
 
-/* Devices say whether they have shown a text since the release that opens held key parts. From level 7, only such a
- * client is served, although its device may still have an earlier prekey. */
+/* Devices say whether they have shown a text since the release that opens held key parts. From level 7, only
+ * such a client is served, although its device may still have an earlier prekey. */
 static bool cannot_say(struct wp_machine *machine, const struct wp_device *device)
 {
     if (machine->level >= 7 && device->enrolled) {

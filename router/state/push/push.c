@@ -141,8 +141,9 @@ static struct wp_row *ringing_find(const struct wp_machine *machine, const struc
         }
         bool rings = row->receipt_state == WP__RECEIPT_STATE__OVERDUE ||
                      row->receipt_state == WP__RECEIPT_STATE__OVERDUE_TEAM ||
-                     row->receipt_state == WP__RECEIPT_STATE__OVERDUE_ROLE || is_warning(machine, device, row) ||
-                     asks_sender(machine, mailbox, row) || ends_stat(machine, mailbox, row);
+                     row->receipt_state == WP__RECEIPT_STATE__OVERDUE_ROLE ||
+                     is_warning(machine, device, row) || asks_sender(machine, mailbox, row) ||
+                     ends_stat(machine, mailbox, row);
         if (lane != WP__LANE__RECEIPT) {
             rings =
                 !row->quiet && !(row->sender && wp_slice_equal(wp_intern_name(&machine->intern, row->sender),
