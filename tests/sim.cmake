@@ -82,7 +82,7 @@ wp_bug_test(test_sim_bug_LOWEST_SHARD_SERVED_FIRST LOWEST_SHARD_SERVED_FIRST
 # The same with on-call roles.
 math(EXPR role_seeds "${sim_seeds} / 4")
 wp_sim_expect(expect I40-not-early I40-order I41-deleted I41-device I41-held-removed I41-named-key I41-step
-  I42-no-step I43-holder I43-routed I43-told I44-order I44-true I45-text I46-act I46-follows)
+  I42-no-step I43-holder I43-routed I43-told I44-order I44-true I45-text)
 wp_test(test_sim_roles COMMAND wardpost-sim --faults default,roles --seed 1 --count ${role_seeds} ${expect} TIMEOUT 600)
 foreach(bug ROLE_STEP_EARLY ROLE_STEP_REPEATED PART_GOES_TO_NEW_DEVICE LATER_PARTS_RELEASED STEPS_OUTLAST_ANSWER
     PARTS_OUTLIVE_PAGE HAND_OVER_STOPS_DEADLINE VACANT_DURING_HAND_OVER OVERDUE_NOT_HANDED_OVER ROLE_NOTICES_IN_TWO_LANES
@@ -97,6 +97,10 @@ if(WP_BUG_TESTS)
   set_tests_properties(test_sim_breach_story PROPERTIES PASS_REGULAR_EXPRESSION
     "I41 at [^\n]* page [-0-9a-f]+.*story of page [-0-9a-f]+.*[*] lab submits it.*[*] shard .: COVER .*[*] the mailbox of [^ ]+ gets a notice")
 endif()
+# Without crashes, many more pages are opened, answered and handed over.
+math(EXPR ward_seeds "${sim_seeds} / 10")
+wp_sim_expect(expect I46-)
+wp_test(test_sim_ward COMMAND wardpost-sim --faults teams,roles --seconds 20 --seed 1 --count ${ward_seeds} ${expect} TIMEOUT 600)
 wp_bug_test(test_sim_bug_STORING_ENDS_PAGE STORING_ENDS_PAGE
   COMMAND wardpost-sim --faults teams,roles --seconds 20 --seed 1 --count 40)
 wp_bug_test(test_sim_bug_DEFERRED_TEXT_NOT_READ DEFERRED_TEXT_NOT_READ

@@ -1,6 +1,5 @@
 /* A notice is read from its envelope, as a device would read it. The ward's phones fetch one lane at a time,
- * from a view that may be stale, so they show notices late, in any order of lanes, and after their removal.
- */
+ * from a view that may be stale, so they show notices late, in any order of lanes, and once removed. */
 #include "tests/sim/role_notices.h"
 
 #include <stdlib.h>
