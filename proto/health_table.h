@@ -179,7 +179,11 @@
         "the cluster has had users") \
     X(UPGRADE_OVERDUE, "upgrade-overdue", ALARM, WARNING, 0, 0, 600, \
         M(UPGRADE_OVERDUE), \
-        "the upgrade is unfinished, and the feature level cannot rise; see wardpostctl cluster status")
+        "the upgrade is unfinished, and the feature level cannot rise; see wardpostctl cluster status") \
+    /* The hold is longer than the window, so an app that is refused once and then updates raises nothing. */ \
+    X(CLIENTS_OUTDATED, "clients-outdated", ALARM, WARNING, 0, 300, 900, \
+        M(ATTACH_VERSION), \
+        "a device in use gets no pages, because its client is too old; see wardpostctl cluster upgrade --dry-run")
 // clang-format on
 
 #endif

@@ -31,5 +31,6 @@
 {"journal-silent", "operator/lock-journal.md#collect-the-journal"},
 {"archive-silent", "operator/report-archive.md"},
 {"upgrade-overdue", "operator/upgrade.md#the-feature-level"},
+{"clients-outdated", "operator/upgrade.md#a-client-that-is-too-old"},
 {"directory-sync", "operator/directory.md#failures"},
 {"schedule-sync", "operator/rota-feeds.md"},

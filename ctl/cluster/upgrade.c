@@ -19,21 +19,26 @@ const char *ctl_release_text(const json_t *device, bool is_outdated)
 
 static const char *standing_text(const json_t *device)
 {
-    if (wp_json_true(device, "refused")) {
-        return "refused already";
-    }
     if (wp_json_true(device, "role_holder")) {
         return "its owner holds a role within 24 hours";
     }
-    return wp_json_true(device, "recent") ? "connected within 24 hours" : "not in use";
+    if (wp_json_true(device, "cover")) {
+        return "its owner is the last resort or a role's step";
+    }
+    return wp_json_true(device, "recent") ? "connected within 24 hours" : "not connected for a day";
 }
 
-static void devices_print(const json_t *devices)
+/* Prints the devices that are refused already, or else the others. The heading stands only above a list. */
+static void devices_print(const json_t *upgrade, bool are_refused, const char *heading)
 {
+    const json_t *devices = json_object_get(upgrade, "devices");
     for (size_t i = 0; i < json_array_size(devices); i++) {
         const json_t *device = json_array_get(devices, i);
-        printf("  %s/%s (%s; %s)\n", wp_json_text(device, "user"), wp_json_text(device, "device"),
-            ctl_release_text(device, true), standing_text(device));
+        if (wp_json_true(device, "refused") == are_refused) {
+            printf("%s  %s/%s (%s; %s)\n", heading, wp_json_text(device, "user"),
+                wp_json_text(device, "device"), ctl_release_text(device, true), standing_text(device));
+            heading = "";
+        }
     }
 }
 
@@ -60,7 +65,7 @@ static void waits_print(const json_t *upgrade)
         printf("  %s (%s)\n", wp_json_text(server, "name"),
             wp_json_true(server, "absent") ? "not connected" : "not running the new release yet");
     }
-    devices_print(json_object_get(upgrade, "devices"));
+    devices_print(upgrade, false, "");
     json_int_t more =
         wp_json_number(upgrade, "devices_waited_for") - (json_int_t)wp_json_count(upgrade, "devices");
     if (more > 0) {
@@ -87,10 +92,13 @@ void ctl_feature_level_print(const json_t *view)
 /* Lists who would be cut off. Only somebody at a terminal is asked. */
 [[nodiscard]] static int outdated_review(const struct ctl_arguments *arguments, const json_t *upgrade)
 {
-    if (wp_json_count(upgrade, "devices") > 0) {
-        printf("At feature level %lld, these devices are refused until their clients are updated:\n",
-            wp_json_number(upgrade, "level"));
-        devices_print(json_object_get(upgrade, "devices"));
+    devices_print(upgrade, true, "These devices are refused until their clients are updated:\n");
+    devices_print(
+        upgrade, false, "These devices will be refused at the new level, until their clients are updated:\n");
+    if (wp_json_count(upgrade, "missing_shards") > 0) {
+        puts("Further outdated devices are not known yet, because some shards have an older leader or none.");
+    } else if (arguments->dry_run && wp_json_count(upgrade, "devices") == 0) {
+        puts("No device is outdated.");
     }
     if (arguments->dry_run || arguments->yes || wp_json_number(upgrade, "devices_waited_for") == 0 ||
         !isatty(STDIN_FILENO)) {
@@ -124,8 +132,11 @@ int ctl_cluster_upgrade(const struct ctl_arguments *arguments)
     int error = wp_operator_call(
         access->op, "GET", "/v1/cluster/upgrade", NULL, &answer, access->text, sizeof access->text);
     int status = CTL_OK;
-    if (error && (error != WP_E_NOT_FOUND || arguments->dry_run)) { /* A router of 0.6.0 has no list. */
+    if (error && error != WP_E_NOT_FOUND) {
         status = ctl_fail(ctl_exit_of(error), "%s", access->text);
+    } else if (error && arguments->dry_run) {
+        status = ctl_fail(ctl_exit_of(error),
+            "this router's release cannot list outdated devices; upgrade the routers first");
     }
     const json_t *upgrade = json_object_get(answer, "upgrade");
     if (!status && !arguments->json) {
@@ -136,8 +147,7 @@ int ctl_cluster_upgrade(const struct ctl_arguments *arguments)
     } else if (!status && arguments->json) {
         ctl_print_json(answer);
     } else if (!status) {
-        puts(wp_json_count(upgrade, "devices") ? "nothing was changed"
-                                               : "no device would be refused; nothing was changed");
+        puts("Nothing was changed.");
     }
     json_decref(answer);
     ctl_access_close(&access);

@@ -222,8 +222,9 @@ static void rows_complete(json_t *answer)
     {
         json_object_set(row, "kind", kind);
         json_object_set_new(row, "lock", json_string(lock_text(answer, row)));
-        json_object_set_new(
-            row, "release", json_pack("s?", ctl_release_text(row, json_is_true(json_object_get(row, "outdated")))));
+        const char *release = ctl_release_text(row, json_is_true(json_object_get(row, "outdated")));
+        json_object_set_new(row, "release",
+            json_is_true(json_object_get(row, "refused")) ? json_sprintf("%s (refused)", release) : json_pack("s?", release));
         const char *push = json_string_value(json_object_get(row, "push"));
         int http_status = (int)json_integer_value(json_object_get(row, "push_http_status"));
         if (push && http_status) {

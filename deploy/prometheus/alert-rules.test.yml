@@ -859,6 +859,15 @@ tests:
       - expr: count(ALERTS{alertname="WardpostUpgradeOverdue", alertstate="firing"})
         eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostClientsOutdated
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_alarm{alarm="clients-outdated"}', values: 0x10 1x5}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostClientsOutdated, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostClientsOutdated", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostDataLost
     interval: 1m
     input_series:

@@ -724,6 +724,14 @@ groups:
           description: Run wardpostctl cluster status, and update the servers or devices that it names.
           manual: operator/upgrade.md#the-feature-level
           alarm: upgrade-overdue
+      - alert: WardpostClientsOutdated
+        expr: max by (job) (wardpost_alarm{alarm="clients-outdated"}) == 1
+        labels: {severity: ticket}
+        annotations:
+          summary: A device has been refused for 15 minutes, because its client is too old. Its owner gets no pages on it.
+          description: List such devices with wardpostctl cluster upgrade --dry-run, and ask their owners to restart the app.
+          manual: operator/upgrade.md#a-client-that-is-too-old
+          alarm: clients-outdated
       - alert: WardpostDirectorySync
         expr: max by (job) (wardpost_alarm{alarm="directory-sync"}) == 1
         labels: {severity: ticket}

@@ -131,7 +131,8 @@ static void batch_receive(struct wp_link *link, struct wp_slice batch)
         error = greeting_receive(link, &head, &reader);
         if (error) {
             link->rejected = true;
-            wp_fabric_refuse(link->fabric, "fabric_hello_refused", link->endpoint, error, "router's hello");
+            wp_fabric_refuse(link->fabric, "fabric_hello_refused", link->endpoint, error,
+                error == WP_E_VERSION ? WP_HELLO_RELEASES_DIFFER : "router's hello");
             wp_fabric_link_down(link, error, link->fabric->now_us + 10 * (uint64_t)WP_LINK_RETRY_US);
         }
         if (link->state != WP_LINK_STATE_UP) {

@@ -192,6 +192,7 @@ void wp_fabric_link_dirty(struct wp_link *link);
 /* Logs a refusal, each (who, event, error) at most once a minute, and counts it always. */
 void wp_fabric_refuse(
     struct wp_fabric *fabric, const char *event, const char *who, int error, const char *why);
+#define WP_HELLO_RELEASES_DIFFER "these two releases cannot work together at this feature level; see operator/upgrade.md"
 uint64_t wp_fabric_nonce(void);
 
 /* --- listen.c, connect.c: the two sides of a turn --- */

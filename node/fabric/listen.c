@@ -130,7 +130,8 @@ static int stranger_receive(struct wp_fabric *fabric, struct wp_listener *listen
         error = lives_compare(fabric, node, head->source);
     }
     if (error) {
-        wp_fabric_refuse(fabric, "fabric_hello_refused", message->user_id, error, "peer's hello");
+        wp_fabric_refuse(fabric, "fabric_hello_refused", message->user_id, error,
+            error == WP_E_VERSION ? WP_HELLO_RELEASES_DIFFER : "peer's hello");
         if (error == WP_E_DENIED || error == WP_E_VERSION) {
             hello_answer(fabric, listener, message, WP_HELLO_LINK, head->source); /* so that it sees why, too */
         }

@@ -116,7 +116,7 @@ struct admin_answer admin_leader_read(struct wp_admin *admin, const struct admin
 /* read.c: GET /v1/users/U/devices. */
 struct admin_answer admin_device_list(struct wp_admin *admin, const struct admin_request *request);
 
-/* cluster.c */
+/* overview.c and leaders.c */
 /* Asks every reactor; the caller frees it. Errors of admin_task_perform. */
 int admin_overview(struct wp_admin *admin, struct wp_overview **ret_overview);
 /* When it is for want of a majority that `group` took no command, the message says who is missing, and what

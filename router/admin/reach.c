@@ -36,6 +36,12 @@ static void person_add(void *context, const char *user)
     lookup->count++;
 }
 
+static void device_note(void *context, const struct wp_device_detail *device)
+{
+    struct lookup *lookup = context;
+    lookup->usable = lookup->usable || (device->is_usable && !device->is_refused);
+}
+
 [[nodiscard]] static int lookup_here(struct wp_reactor *reactor, uint32_t shard, void *context)
 {
     const struct wp_machine *machine = wp_reactor_machine(reactor, shard);
@@ -57,14 +63,15 @@ static void person_add(void *context, const char *user)
         return WP_OK;
     }
     struct wp_user_view user;
-    lookup->usable = wp_machine_user_find(machine, address.name, &user) == WP_OK && !user.deactivated_ms &&
-                     !user.left_ms && user.usable > 0;
-    return WP_OK;
+    if (wp_machine_user_find(machine, address.name, &user) || user.deactivated_ms || user.left_ms) {
+        return WP_OK;
+    }
+    return wp_machine_devices_each(machine, address.name, device_note, lookup);
 }
 
 static bool any_usable(const json_t *devices)
 {
-    static const char *const bars[] = {"locked", "wiped", "held", "share_lost"};
+    static const char *const bars[] = {"locked", "wiped", "held", "share_lost", "refused"};
     bool usable = false;
     for (size_t i = 0; !usable && i < json_array_size(devices); i++) {
         usable = true;

@@ -329,6 +329,7 @@ struct device_row {
     uint32_t push_status;
     uint64_t until_ms;
     struct wp_client_release release;
+    bool is_refused;
 };
 
 struct devices_data {
@@ -377,6 +378,7 @@ static void device_each(void *context, const struct wp_device_detail *detail)
     row->set_aside = detail->set_aside;
     row->until_ms = detail->until_ms;
     row->release = detail->release;
+    row->is_refused = detail->is_refused;
     row->enrolled = detail->enrolled;
     row->of_bridge = detail->of_bridge;
     row->locked_ms = detail->locked_ms;
@@ -456,8 +458,8 @@ static struct admin_answer devices_pack(struct wp_admin *admin, const struct dev
         json_object_set_new(json_array_get(devices, i), "held", json_boolean(row->held));
         json_object_set_new(json_array_get(devices, i), "share_lost", json_boolean(row->share_lost));
         json_object_update_new(json_array_get(devices, i),
-            json_pack("{s:s?, s:b}", "release", row->release.name[0] ? row->release.name : NULL, "outdated",
-                wp_release_is_outdated(&row->release)));
+            json_pack("{s:s?, s:b, s:b}", "release", row->release.name[0] ? row->release.name : NULL, "outdated",
+                wp_release_is_outdated(&row->release), "refused", row->is_refused));
         if (row->until_ms) {
             json_object_set_new(json_array_get(devices, i), "until_ms", json_integer((json_int_t)row->until_ms));
         }

@@ -1,6 +1,7 @@
 /* Finds what the feature level waits for. The servers and the calendar are judged in cluster/meta/upgrade.h,
- * and the devices here: an outdated one holds the level back if it has connected within a day, or if its
- * owner holds a role within the next day. One that is refused already holds nothing back.
+ * and the devices here. An outdated one holds the level back if it has connected within a day, if its owner
+ * holds a role within the next day, or if its owner is named as a role's step or as the last resort. One that
+ * is refused already holds nothing back.
  *
  * 1. A shard that does not answer holds the level back, because it may have such a device.
  * 2. Every router judges, so that each can say the same. Only the leader of the meta group acts.
@@ -34,7 +35,7 @@ struct shard_survey {
     uint32_t shard;
     uint64_t now_ms;
     const struct wp_dispatch *dispatch;
-    json_t *devices, *holders; /* `devices` stays NULL unless this router leads the shard. */
+    json_t *devices, *holders, *covers; /* `devices` stays NULL unless this router leads the shard. */
 };
 
 static void device_add(void *context, const struct wp_outdated_device *device)
@@ -45,11 +46,14 @@ static void device_add(void *context, const struct wp_outdated_device *device)
     json_array_append_new(
         survey->devices, json_pack("{s:s, s:s, s:s?, s:b, s:b}", "user", device->user, "device",
                              device->device, "release", device->release.name[0] ? device->release.name : NULL,
-                             "refused", device->release.level < WP_FEATURE_LEVEL_FLOOR, "recent", is_recent));
+                             "refused", device->is_refused, "recent", is_recent));
 }
 
-static void holders_add(const struct shard_survey *survey, const struct wp_rota *rota)
+static void role_add(const struct shard_survey *survey, const struct wp_rota *rota)
 {
+    for (size_t i = 0; i < rota->role->n_steps; i++) {
+        json_object_set_new(survey->covers, rota->role->steps[i]->address, json_true());
+    }
     for (const struct wp_span *span = wp_rota_span(rota, survey->now_ms);
         span < rota->spans + rota->span_count && span->from_ms < survey->now_ms + DAY_MS; span++) {
         if (span->holder) {
@@ -67,11 +71,12 @@ static void shard_survey_run(struct admin_task *task, struct wp_reactor *reactor
         survey->dispatch = wp_reactor_dispatch(reactor, survey->shard);
         survey->devices = json_array();
         survey->holders = json_object();
+        survey->covers = json_object();
         wp_machine_outdated_devices_each(machine, device_add, survey);
         uint32_t count = 0;
         const struct wp_rota **rotas = wp_machine_roles(machine, &count);
         for (uint32_t i = 0; rotas && i < count; i++) {
-            holders_add(survey, rotas[i]);
+            role_add(survey, rotas[i]);
         }
         free((void *)rotas);
     }
@@ -83,6 +88,7 @@ static void shard_survey_free(struct admin_task *task)
     struct shard_survey *survey = task->data;
     json_decref(survey->devices);
     json_decref(survey->holders);
+    json_decref(survey->covers);
     free(survey);
 }
 
@@ -103,9 +109,8 @@ static struct admin_answer shard_get(struct wp_admin *admin, const struct admin_
     } else if (!survey->devices) {
         answer = admin_not_leader(admin, request->shard);
     } else {
-        answer =
-            admin_ok(200, json_pack("{s:o, s:o}", "devices", survey->devices, "holders", survey->holders));
-        survey->devices = survey->holders = NULL;
+        answer = admin_ok(200, json_pack("{s:O, s:O, s:O}", "devices", survey->devices, "holders",
+                                   survey->holders, "covers", survey->covers));
     }
     admin_task_release(task);
     return answer;
@@ -129,7 +134,11 @@ static bool is_leader_current(const struct wp_overview *overview, uint32_t shard
 
 static void devices_survey(struct wp_admin *admin, const struct wp_overview *overview, struct survey *survey)
 {
-    json_t *holders = json_object();
+    json_t *holders = json_object(), *covers = json_object();
+    char last_resort[WP_POLICY_VALUE_SIZE];
+    if (!admin_policy_text(admin, WP_POLICY_DEFAULT_COVER, last_resort)) {
+        json_object_set_new(covers, last_resort, json_true());
+    }
     for (uint32_t shard = 1; shard <= overview->shard_count; shard++) {
         char path[ADMIN_PATH_SIZE];
         struct admin_answer part = {};
@@ -138,7 +147,8 @@ static void devices_survey(struct wp_admin *admin, const struct wp_overview *ove
             part = admin_leader_read(admin, &(struct admin_request){.shard = shard}, path, shard_get);
         }
         if (json_array_extend(survey->devices, json_object_get(part.body, "devices")) ||
-            json_object_update(holders, json_object_get(part.body, "holders"))) {
+            json_object_update(holders, json_object_get(part.body, "holders")) ||
+            json_object_update(covers, json_object_get(part.body, "covers"))) {
             json_array_append_new(survey->missing_shards, json_integer(shard));
         }
         json_decref(part.body);
@@ -146,12 +156,15 @@ static void devices_survey(struct wp_admin *admin, const struct wp_overview *ove
     for (size_t i = 0; i < json_array_size(survey->devices); i++) {
         json_t *device = json_array_get(survey->devices, i);
         bool has_role = wp_json_true(holders, wp_json_text(device, "user"));
-        bool is_waited_for = (has_role || wp_json_true(device, "recent")) && !wp_json_true(device, "refused");
-        json_object_update_new(
-            device, json_pack("{s:b, s:b}", "role_holder", has_role, "waited_for", is_waited_for));
+        bool is_cover = wp_json_true(covers, wp_json_text(device, "user"));
+        bool is_needed = has_role || is_cover || wp_json_true(device, "recent");
+        bool is_waited_for = is_needed && !wp_json_true(device, "refused");
+        json_object_update_new(device, json_pack("{s:b, s:b, s:b}", "role_holder", has_role, "cover",
+                                           is_cover, "waited_for", is_waited_for));
         survey->waited_count += is_waited_for;
     }
     json_decref(holders);
+    json_decref(covers);
 }
 
 static bool is_unfinished(const struct wp_overview *overview)
@@ -185,9 +198,6 @@ static bool waits_only_for_time(const struct survey *survey)
 /* With `is_whole`, it lists every outdated device, and otherwise the first few that the level waits for. */
 static json_t *survey_pack(struct wp_admin *admin, const struct wp_overview *overview, bool is_whole)
 {
-    if (!is_unfinished(overview)) {
-        return json_null();
-    }
     struct survey survey;
     survey_begin(admin, overview, &survey);
     devices_survey(admin, overview, &survey);
@@ -205,7 +215,7 @@ static json_t *survey_pack(struct wp_admin *admin, const struct wp_overview *ove
         }
     }
     json_t *due = json_null();
-    if (waits_only_for_time(&survey)) {
+    if (is_unfinished(overview) && waits_only_for_time(&survey)) {
         due = json_integer((json_int_t)wp_upgrade_time_s(&survey.servers, overview->now_s) * 1000);
     }
     json_t *packed = json_pack("{s:i, s:b, s:o, s:o, s:I, s:O, s:o}", "level", (int)WP_FEATURE_LEVEL_MAX,
@@ -217,7 +227,7 @@ static json_t *survey_pack(struct wp_admin *admin, const struct wp_overview *ove
 
 json_t *admin_upgrade_summary(struct wp_admin *admin, const struct wp_overview *overview)
 {
-    return survey_pack(admin, overview, false);
+    return is_unfinished(overview) ? survey_pack(admin, overview, false) : json_null();
 }
 
 static struct admin_answer upgrade_get(struct wp_admin *admin, const struct admin_request *)

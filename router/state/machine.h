@@ -501,6 +501,8 @@ struct wp_device_detail {
     uint64_t set_aside;
     uint64_t until_ms; /* when a shift device ends; 0: it is none */
     struct wp_client_release release;
+    bool is_usable;  /* It is not locked, wiped or held, and has its share. */
+    bool is_refused; /* Its client is too old for the feature level. */
 };
 int wp_machine_devices_each(const struct wp_machine *machine, const char *user,
     void (*each)(void *context, const struct wp_device_detail *detail), void *context);

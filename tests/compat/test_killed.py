@@ -194,6 +194,7 @@ class Killed(Pages):
         cluster = self.cluster
         assert (ACT in cluster.stored_kinds()) == (self.level >= 6) and HISTORY in cluster.stored_kinds()
         assert all(cluster.stored_keys("queued stored", router) for router in ROUTERS)
+        assert not any(cluster.stored_keys("queued logged", router) for router in ROUTERS)
         assert_only_the_logs_have(cluster, "queued logged")
 
     def assert_homes_open_whole(self):

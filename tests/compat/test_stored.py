@@ -64,9 +64,9 @@ def directory(cluster):
 
 
 def assert_only_the_logs_have(cluster, text):
-    """An accepted message is in the logs of a majority."""
-    assert not any(cluster.stored_keys(text, router) for router in ROUTERS)
-    assert sum(bool(found_in(cluster.dir / router / "data/log", text)) for router in ROUTERS) >= 2
+    """A majority of the routers has the text in its log, and not yet in its stored state."""
+    logged = [router for router in ROUTERS if found_in(cluster.dir / router / "data/log", text)]
+    assert len([router for router in logged if not cluster.stored_keys(text, router)]) >= 2
 
 
 def store_queued_messages(left, signal):

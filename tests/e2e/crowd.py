@@ -15,7 +15,7 @@ import types
 
 from conftest import Playground, wait_until
 from enrolled import Way, enrol
-from rawdevice import Enrolled, Fixed, ask, base64url, now_ms, pack, sign_pair, signed, unpack
+from rawdevice import LEVEL, Enrolled, Fixed, ask, base64url, now_ms, pack, sign_pair, signed, unpack
 from site_settings import site_up
 
 
@@ -35,9 +35,9 @@ def granted(playground, issuer, user):
     return Enrolled(link, "phone", playground.endpoint())
 
 
-def _enrol(playground, issuer, user, opens_held):
+def _enrol(playground, issuer, user):
     device = granted(playground, issuer, user)
-    prekey = pack((1, 1), (2, device.agree_public), (3, now_ms()), *[(4, 1)] * opens_held)
+    prekey = pack((1, 1), (2, device.agree_public), (3, now_ms()), (4, 1), (5, 1), (6, 1), (7, 1), (8, LEVEL), (9, "0.7.0"))
     with device.connect(device.enrolment()) as connection:
         assert connection.connack.code == 0, connection.connack.user("wp-error")
         _, answer = ask(connection, "prekeys", pack((1, signed(device.sign_secret, "wardpost/prekey/v1", prekey)),
@@ -47,14 +47,14 @@ def _enrol(playground, issuer, user, opens_held):
     return user, device
 
 
-def crowd(playground, users, at_once=8, opens_held=False):
-    """{user: its device, not connected}. Without `opens_held`, a role's holder gets only notices, as with a client of 0.2.0."""
+def crowd(playground, users, at_once=8):
+    """{user: its device, not connected}."""
     issuer = json.loads((playground.dir / "authority" / "issuer.key").read_text())
     users = list(users)
     for i in range(0, len(users), 500):
         playground.provision({user: [] for user in users[i:i + 500]})
     with concurrent.futures.ThreadPoolExecutor(at_once) as pool:
-        return dict(pool.map(lambda user: _enrol(playground, issuer, user, opens_held), users))
+        return dict(pool.map(lambda user: _enrol(playground, issuer, user), users))
 
 
 def team_of(playground, name, members):

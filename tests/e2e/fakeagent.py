@@ -41,7 +41,8 @@ class FakeAgent:
         self.story = story
         self.now = story.get("now") or int(time.time() * 1000)
         self.pin = story.get("pin", "")
-        self.state = {"online": True, "why": "", "since": self.now - 3600000, "locked": bool(self.pin), "lease_ends": 0, **story.get("state", {})}
+        self.state = {"online": True, "why": "", "since": self.now - 3600000, "locked": bool(self.pin), "lease_ends": 0,
+                      "release": story.get("release"), **story.get("state", {})}
         self.contacts = {c["user"]: {"safety": " ".join(["12345"] * 12), "verified": False, "changed": False, "devices": ["phone"], **c}
                          for c in story.get("contacts", [])}
         self.messages = []
@@ -156,8 +157,6 @@ class FakeAgent:
         return {"message": self.put({"key": request["key"], "work": {"finished": True}})}
 
     def do_details(self, request):
-        if self.story.get("old"):
-            raise Refused("invalid", "unknown request")
         message = self.do_message(request)["message"]
         return {"message": message, "reasons": [message["reason"]] if "reason" in message else []}
 

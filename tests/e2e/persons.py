@@ -76,7 +76,8 @@ class Home(Person):
     def __init__(self, path, **story):
         super().__init__(path)
         path.mkdir()
-        (path / "story.json").write_text(json.dumps({"user": "alice", **story}))
+        release = run("wardpost", "--version", check=0).stdout.split()[1]
+        (path / "story.json").write_text(json.dumps({"user": "alice", "release": release, **story}))
         self.agent = subprocess.Popen([sys.executable, ROOT / "tests/e2e/fakeagent.py", path, path / "story.json"],
                                       stdout=subprocess.PIPE, text=True)
         assert self.agent.stdout.readline() == "ready\n"

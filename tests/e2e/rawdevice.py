@@ -13,6 +13,8 @@ sodium = ctypes.CDLL("libsodium.so.23")
 assert sodium.sodium_init() >= 0
 SEALED = "application/wardpost-sealed"
 
+LEVEL = 7  # The feature level that a token and a prekey name.
+
 
 # -- protobuf, as much as is needed
 
@@ -117,7 +119,7 @@ class Enrolled:
         body = struct.pack("<QQ", self.link.cluster, self.last_ms)
         for name in (self.link.user, self.name):
             body += bytes([len(name)]) + name.encode()
-        return pack((1, self.last_ms), (2, signature(self.sign_secret, "wardpost/token/v1", body)))
+        return pack((1, self.last_ms), (2, signature(self.sign_secret, "wardpost/token/v1", body)), (11, LEVEL))
 
     def token(self, time_ms=None):
         return "t1." + base64url(self._token(time_ms))

@@ -35,6 +35,10 @@ def status(cluster):
     return cluster.ctl("cluster", "status", check=None).stdout
 
 
+def dry_run(cluster):
+    return cluster.ctl("cluster", "upgrade", "--dry-run").stdout
+
+
 def await_status(cluster, text):
     wait_until(lambda: text in status(cluster), 30, repr(text))
 
@@ -72,12 +76,14 @@ def test_the_level_waits_for_servers_and_devices_and_then_rises(cluster, next_co
 
 def test_a_refused_device_counts_as_switched_off(cluster, next_control, tmp_path):
     ann, lab = enrol(cluster, tmp_path / "ann", "ann"), cluster.add_person("lab")
-    cluster.ctl("policy", "set", "stat_deadline_s", "1")
+    for words in ("policy set stat_deadline_s 1", "policy set default_cover ann", "role add cardio",
+                  "role assign cardio ann --until 12h"):
+        cluster.ctl(*words.split())
     ann.online()
     for node in "router-1", "gateway-1":
         restart(cluster, next_control, node)
     ann.online()
-    assert "ann/phone" in cluster.ctl("cluster", "upgrade", "--dry-run").stdout
+    assert "will be refused" in dry_run(cluster) and "usable device" not in status(cluster)
     assert cluster.ctl_json("cluster", "status", check=None)["feature_level"] == LEVEL
 
     wait_until(lambda: cluster.ctl("cluster", "upgrade", check=None).returncode == 0, 30, "cluster upgrade")
@@ -89,6 +95,10 @@ def test_a_refused_device_counts_as_switched_off(cluster, next_control, tmp_path
     wait_until(lambda: "overdue" in [row["step"] for row in trace_steps(cluster, page)], 30, "the deadline")
     (device,) = cluster.ctl_json("device", "list", "ann")["devices"]
     assert (device["release"], device["outdated"], device["pending"]["stat"]) == ("0.7.0", True, 1)
+    assert "0.7.0 (refused)" in cluster.ctl("device", "list", "ann").stdout
+    assert "are refused until their clients are updated:\n  ann/phone (0.7.0; its owner" in dry_run(cluster)
+    await_status(cluster, "has a holder without a usable device")
+    await_status(cluster, "no last resort can read a STAT")
     cluster.ctl("device", "lock", "ann/phone")
     wait_until(lambda: ann.ask("state")["refused"] == "locked", 60, "the lock")
     ann.stop()

@@ -8,7 +8,7 @@ import subprocess
 import pytest
 
 from conftest import BIN, run, wait_until
-from persons import Home
+from persons import Home, Terminal
 
 MESSAGES = [
     {"text": "take the night shift?", "state": "read"},
@@ -277,9 +277,9 @@ def test_a_reply_names_its_page(home):
     assert home.wardpost("inbox").stdout.startswith("┌ reply to the page: STAT bed 4")
 
 
-def test_an_agent_of_an_earlier_release_is_reported_to_people_only(tmp_path):
-    with contextlib.closing(Home(tmp_path / "home", old=True, messages=MESSAGES)) as home:
+def test_an_agent_of_another_release_is_reported_on_a_terminal_only(tmp_path):
+    with contextlib.closing(Home(tmp_path / "home", release="0.6.0", messages=MESSAGES)) as home:
         done = home.wardpost("chats")
-        assert "look at the ECG" in done.stdout and "run: wardpost stop" in done.stderr
-        assert home.wardpost("chats", "-o", "json").stderr == ""
-        assert "run: wardpost stop" in home.wardpost("chat", check=75).stderr
+        assert "look at the ECG" in done.stdout and done.stderr == ""
+        with contextlib.closing(Terminal(tmp_path, home.environment, 120, 30, f"{BIN}/wardpost chats")) as terminal:
+            assert "run: wardpost stop" in terminal.shows("look at the ECG")

@@ -31,7 +31,7 @@ class Ward:
     def __init__(self, site: Playground, stack: contextlib.ExitStack):
         self.site = site
         self.pages: list[list[str]] = []
-        self.phones = crowd(site, [*PEOPLE, MARK + "2"], opens_held=True)
+        self.phones = crowd(site, [*PEOPLE, MARK + "2"])
         for device in self.phones.values():
             with device.connect() as phone:
                 phone.subscribe("wp/v1/notices/#")

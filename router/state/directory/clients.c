@@ -46,6 +46,12 @@ struct wp_client_release wp_device_release(const struct wp_device *device)
     return release;
 }
 
+bool wp_device_is_refused(const struct wp_machine *machine, const struct wp_device *device)
+{
+    uint32_t level = wp_device_release(device).level;
+    return level > 0 && level < machine->level;
+}
+
 bool wp_device_has_older_prekey(const struct wp_device *device)
 {
     return device->enrolled && device->enrolled->prekey && !device->enrolled->sends_acts;

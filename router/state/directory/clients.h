@@ -11,6 +11,8 @@
 /* Sets what the device's prekey says that its client can do. Call it whenever the prekey changes. */
 void wp_client_abilities_read(struct wp_enrolled *enrolled);
 struct wp_client_release wp_device_release(const struct wp_device *device);
+/* Whether its client is known to be too old for the shard's level. No replicated rule may depend on it. */
+bool wp_device_is_refused(const struct wp_machine *machine, const struct wp_device *device);
 /* As wp_device_view.has_older_prekey. */
 bool wp_device_has_older_prekey(const struct wp_device *device);
 

@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "router/state/directory/clients.h"
 #include "router/state/directory/users.h"
 #include "router/state/machine_inner.h"
 
@@ -140,7 +141,7 @@ static bool can_be_paged(const struct wp_machine *machine, const Wp__RoleEntry *
     const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(holder->address));
     bool usable = false;
     for (uint32_t i = 0; mailbox && i < mailbox->device_count && !usable; i++) {
-        usable = wp_device_usable(mailbox->devices[i]);
+        usable = wp_device_usable(mailbox->devices[i]) && !wp_device_is_refused(machine, mailbox->devices[i]);
     }
     return usable && mailbox->kind == WP_USER_PERSON && !wp_mailbox_holder_check(mailbox, holder->named_ms);
 }

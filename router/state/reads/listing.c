@@ -186,7 +186,8 @@ void wp_machine_outdated_devices_each(const struct wp_machine *machine,
             const struct wp_client_release release = wp_device_release(device);
             if (wp_release_is_outdated(&release) && wp_device_usable(device)) {
                 each(context, &(struct wp_outdated_device){mailbox->user, device->name, mailbox->number,
-                                  device->number, MAX(device->active_ms, device->seen_ms), release});
+                                  device->number, MAX(device->active_ms, device->seen_ms), release,
+                                  wp_device_is_refused(machine, device)});
             }
         }
     }

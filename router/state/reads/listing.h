@@ -59,6 +59,7 @@ struct wp_outdated_device {
     uint32_t number;
     uint64_t seen_ms; /* Its last sign of life, or up to an hour earlier. */
     struct wp_client_release release;
+    bool is_refused; /* It is too old even for the present level. */
 };
 
 /* Calls `each` for every usable device whose client is outdated, in no order. */

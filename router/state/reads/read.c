@@ -229,6 +229,8 @@ int wp_machine_devices_each(const struct wp_machine *machine, const char *user,
             .set_aside = set_aside_count(device),
             .until_ms = device->enrolled ? device->enrolled->until_ms : 0,
             .release = wp_device_release(device),
+            .is_usable = wp_device_usable(device),
+            .is_refused = wp_device_is_refused(machine, device),
         };
         for (uint32_t lane = 0; lane < WP_SEQUENCE_COUNT; lane++) {
             detail.pending[lane] = device->cursors[lane].pending;

@@ -124,7 +124,7 @@ static int cancel(uint32_t key, uint8_t id)
 
 static void acknowledge(const char *user, const struct page *page)
 {
-    assert_int_equal(page_answer(WP_COMMAND_ACKNOWLEDGE, user, "ann", page->id, false), WP_OK);
+    assert_int_equal(page_answer(WP_COMMAND_ACKNOWLEDGE, user, "ann", page->id, true), WP_OK);
 }
 
 /* The user's receipts and notices since the last call. */

@@ -293,7 +293,7 @@ TEST(an_outdated_device_holds_the_level_until_it_is_updated)
     device_add(&bob, "bob", RELEASE_0_6);
     assert_false(level_rises());
     assert_int_equal(wp_metric_get(WP_M_UPGRADE_OVERDUE), 0);
-    assert_upgrade("devices", "[{'device':'d0','recent':true,'refused':false,'release':'0.6.0',"
+    assert_upgrade("devices", "[{'cover':false,'device':'d0','recent':true,'refused':false,'release':'0.6.0',"
                               "'role_holder':false,'user':'bob','waited_for':true}]");
     assert_upgrade("due_ms", "null");
     uptime_set(2 * DAY_MS);
@@ -310,8 +310,9 @@ TEST(an_outdated_device_holds_the_level_for_a_day_after_it_has_connected)
     time_pass(DAY_MS - HOUR_MS);
     assert_upgrade("devices_waited_for", "1");
     time_pass(HOUR_MS + 60000);
-    assert_upgrade("devices", "[{'device':'d0','recent':false,'refused':false,'release':'0.6.0',"
-                              "'role_holder':false,'user':'bob','waited_for':false}]");
+    assert_upgrade("devices",
+        "[{'cover':false,'device':'d0','recent':false,'refused':false,'release':'0.6.0',"
+        "'role_holder':false,'user':'bob','waited_for':false}]");
     assert_true(level_rises());
 }
 
@@ -321,9 +322,24 @@ TEST(a_device_that_gets_no_pages_anyway_holds_nothing_back)
     device_add(&ann, "ann", RELEASE_0_6);
     post(&rig, 200, "/v1/users/ann/devices/d0/lock", NULL);
     device_add(&bob, "bob", RELEASE_0_5);
-    assert_upgrade("devices", "[{'device':'d0','recent':true,'refused':true,'release':null,"
+    assert_upgrade("devices", "[{'cover':false,'device':'d0','recent':true,'refused':true,'release':null,"
                               "'role_holder':false,'user':'bob','waited_for':false}]");
     assert_true(level_rises());
+}
+
+TEST(the_last_resort_and_a_roles_step_hold_the_level_with_an_unused_device)
+{
+    device_add(&bob, "bob", RELEASE_0_6);
+    time_pass(7 * DAY_MS);
+    assert_upgrade("devices_waited_for", "0");
+    post(&rig, 200, "/v1/policies/default_cover", "{\"value\":\"bob\"}");
+    assert_upgrade("devices_waited_for", "1");
+    post(&rig, 200, "/v1/policies/default_cover", "{\"value\":\"none\"}");
+    post(&rig, 201, "/v1/roles", "{\"role\":\"cardio\"}");
+    assert_upgrade("devices_waited_for", "0");
+    post(&rig, 200, "/v1/roles/cardio/steps", "{\"to\":[\"bob\"]}");
+    assert_upgrade("devices_waited_for", "1");
+    assert_false(level_rises());
 }
 
 TEST(an_unused_device_holds_the_level_from_a_day_before_its_owners_shift_until_its_end)

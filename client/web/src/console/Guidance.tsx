@@ -70,6 +70,7 @@ const ALARMS: Record<Exclude<keyof typeof advice, keyof typeof OWN_STEPS>, Step>
   "journal-silent": ["Until it is fixed, write down which devices you lock or wipe."],
   "archive-silent": [UPKEEP],
   "upgrade-overdue": [UPKEEP],
+  "clients-outdated": ["Ask whoever reports “Not connected” to restart the app. Their device is marked “needs an update”.", "People"],
   "routers-unsaved": [UPKEEP],
   "disk-stalled": [FULL],
   "leases-missing": [CHASE, "Messages"],
