@@ -171,8 +171,10 @@ static void locks_warn(const struct ctl_plan *plan)
     if (status) {
         return status;
     }
-    status = sync_run(arguments, &plan);
-    if (!arguments->dry_run) {
+    /* Without the cluster, the directory is not read, and no outcome can be reported. */
+    const int reach_status = ctl_call(plan.import.access, "GET", "/v1/status", NULL, NULL);
+    status = reach_status ? reach_status : sync_run(arguments, &plan);
+    if (!reach_status && !arguments->dry_run) {
         json_t *outcome = json_pack("{s:s, s:I}", "result", status ? "failed" : "ok", "problems",
             (json_int_t)json_array_size(plan.problems));
         int reported = ctl_call(plan.import.access, "POST", STATUS_PATH, outcome, NULL);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "base/assert.h"
 #include "base/error.h"
 #include "proto/crypto/held.h"
 #include "proto/group_id.h"
@@ -241,7 +242,7 @@ static bool was_sent_to(const struct rig_page *page, const Wp__LinkAsk *link, co
 static void link_spread(struct rig_device *from, struct rig_page *page, const Wp__LinkAsk *link)
 {
     const struct wp_page_status *status = &page->buffer.status;
-    assert_true(page->link_count < WP_PAGE_TEXTS_MAX);
+    WP_ASSERT(link && page->link_count < WP_PAGE_TEXTS_MAX);
     page->links[page->link_count++] = wp_text_tag(link->id.data);
     for (struct rig_device *to = from->rig->devices; to < from->rig->devices + from->rig->count; to++) {
         const char *person = to->identity.user;
@@ -256,6 +257,7 @@ static void link_spread(struct rig_device *from, struct rig_page *page, const Wp
 
 static void enclosures_queue(struct rig_device *from, const Wp__ActAsk *ask)
 {
+    WP_ASSERT(ask->text);
     for (struct rig_device *to = from->rig->devices; to < from->rig->devices + from->rig->count; to++) {
         for (size_t i = 0; strcmp(to->identity.user, ask->newcomer) == 0 && i < ask->n_enclosures; i++) {
             Wp__LinkAsk copy = *ask->text;

@@ -59,11 +59,11 @@ static void upgrade_from(struct rig_device *device, uint32_t level, const char *
 TEST(a_prekey_names_the_level_and_release_and_is_replaced_when_either_changes)
 {
     static const struct {
-        uint32_t level;
         const char *release;
+        uint32_t level;
         bool is_kept;
-    } cases[] = {{0, "", false}, {WP_FEATURE_LEVEL_MAX, "0.0.1", false},
-        {WP_FEATURE_LEVEL_MAX + 1, WP_VERSION, false}, {WP_FEATURE_LEVEL_MAX, WP_VERSION, true}};
+    } cases[] = {{"", 0, false}, {"0.0.1", WP_FEATURE_LEVEL_MAX, false},
+        {WP_VERSION, WP_FEATURE_LEVEL_MAX + 1, false}, {WP_VERSION, WP_FEATURE_LEVEL_MAX, true}};
     rig = rig_create();
     struct rig_device *ann = rig_add(rig, "ann", "phone");
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {

@@ -1,6 +1,6 @@
 // A draft, and who gets one that is written in a conversation. A draft belongs to the screen on which it was typed.
 import { formatAddress, isRole, parseAddress } from "../address";
-import type { Lane, Manner, Page, Peer, Requests } from "../device/api";
+import type { Lane, Peer, Requests } from "../device/api";
 import { explain, slugOf } from "../errors";
 import { peerName, type Phrase } from "../text";
 
