@@ -236,7 +236,7 @@ static struct wp_bridge_page page_address(
 }
 
 int wp_webhook_alert_read(json_t *alert, const struct wp_webhook_defaults *defaults,
-    struct wp_webhook_bytes *bytes, struct wp_bridge_page ret_pages[WP_WEBHOOK_PAGES_MAX])
+    struct wp_webhook_bytes *bytes, struct wp_bridge_page *ret_page)
 {
     struct wp_bridge_page page = page_address(alert, defaults, bytes);
     bool is_firing = !wp_value_is(member(alert, NULL, "status"), "resolved");
@@ -250,8 +250,8 @@ int wp_webhook_alert_read(json_t *alert, const struct wp_webhook_defaults *defau
             return WP_E_INVALID;
         }
         bytes->warning = "an alert has no labels, so its repeats and its resolution cannot be recognised";
-        ret_pages[0] = page;
-        return 1;
+        *ret_page = page;
+        return WP_OK;
     }
     WP_TRY(key_make(labels, wp_slice(NULL, 0), page.to[0], &bytes->key));
     WP_TRY(key_make(labels, member(alert, NULL, "startsAt"), page.to[0], &bytes->occurrence));
@@ -262,19 +262,14 @@ int wp_webhook_alert_read(json_t *alert, const struct wp_webhook_defaults *defau
     if (is_firing) {
         page.repeat_key = page.condition = page.continues = key;
         page.alert_time_s = start_s;
-        ret_pages[0] = page;
-        return 1;
+    } else {
+        page.action = WP_BRIDGE_CANCEL;
+        uint64_t end_s = (uint64_t)time_of(alert, "endsAt").utc_s;
+        page.alert_time_s = end_s ? MAX(start_s, end_s - 1) : 0;
+        page.is_follow_up = end_s != 0;
     }
-    page.action = WP_BRIDGE_CANCEL;
-    uint64_t end_s = (uint64_t)time_of(alert, "endsAt").utc_s;
-    if (end_s) {
-        page.alert_time_s = MAX(start_s, end_s - 1);
-        page.is_follow_up = true;
-    }
-    ret_pages[0] = ret_pages[1] = page;
-    /* A bridge of 0.3.0 may have sent the page, and has the start in its alert key. */
-    ret_pages[1].alert_key = page.repeat_content;
-    return wp_slice_equal(key, page.repeat_content) ? 1 : 2;
+    *ret_page = page;
+    return WP_OK;
 }
 
 json_t *wp_webhook_notice(const json_t *last, json_int_t count)

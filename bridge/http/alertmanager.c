@@ -133,10 +133,10 @@ static void notification_judge(struct wp_exchange *exchange)
     group->has_earlier_batch = true;
 }
 
-/* The pages that speak for an alert come first. Hooks are never nested, so they can share the arrays. */
+/* Hooks are never nested, so they can share the arrays. */
 static void batch_submit(struct wp_exchange *exchange, const struct wp_bridge_request *request)
 {
-    static struct wp_bridge_page pages[WP_WEBHOOK_PAGES_MAX * (WP_BRIDGE_BATCH_MAX + 1)];
+    static struct wp_bridge_page pages[WP_BRIDGE_BATCH_MAX + 1];
     static struct wp_webhook_bytes bytes[WP_BRIDGE_BATCH_MAX + 1];
     struct wp_alertmanager_group *group = wp_exchange_state(exchange);
     const char *to = request->argument(request->context, "to");
@@ -144,27 +144,23 @@ static void batch_submit(struct wp_exchange *exchange, const struct wp_bridge_re
         wp_text_slice(to ? to : ""), lane_argument(exchange, request), &group->notification};
     notification_judge(exchange);
     const size_t listed = json_array_size(group->batch);
-    size_t count = 0, extra_count = 0;
+    size_t count = 0;
     for (size_t i = 0; i < listed; i++) {
-        struct wp_bridge_page made[WP_WEBHOOK_PAGES_MAX];
-        int result = wp_webhook_alert_read(json_array_get(group->batch, i), &defaults, &bytes[i], made);
+        int error =
+            wp_webhook_alert_read(json_array_get(group->batch, i), &defaults, &bytes[i], &pages[count]);
         if (bytes[i].warning) {
             wp_exchange_warn(exchange, bytes[i].warning);
         }
-        if (result < 0) {
-            alert_refuse(exchange, result, "an alert has no labels");
+        if (error) {
+            alert_refuse(exchange, error, "an alert has no labels");
         } else {
-            pages[count++] = made[0];
-        }
-        if (result == WP_WEBHOOK_PAGES_MAX) {
-            pages[listed + extra_count++] = made[1];
+            count++;
         }
     }
-    memmove(pages + count, pages + listed, extra_count * sizeof *pages);
     group->submitted = count - (group->is_complete && group->truncated > 0); /* The notice is no alert. */
     if (count > 0) {
         wp_metric_add(WP_M_BRIDGE_HTTP, count);
-        wp_exchange_submit(exchange, pages, MIN(count + extra_count, WP_BRIDGE_BATCH_MAX), wp_slice(NULL, 0));
+        wp_exchange_submit(exchange, pages, MIN(count, WP_BRIDGE_BATCH_MAX), wp_slice(NULL, 0));
     } else if (group->is_complete) {
         group_answer(exchange);
     }

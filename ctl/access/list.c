@@ -115,16 +115,11 @@ static void rows_take(struct listing *listing, const json_t *answer)
     listing->more = listing->more || json_is_true(json_object_get(answer, "more"));
 }
 
-/* WP_E_VERSION: the router is too old to filter or page, and would list everybody. */
 static int router_ask(struct ctl_access *access, unsigned router, struct listing *listing, const char *options,
     unsigned page_count)
 {
     json_t *answer;
     int error = pages_get(access, router, listing, options, page_count, &answer);
-    if (!error && (listing->filter[0] || listing->limit || listing->after) && !json_object_get(answer, "matches")) {
-        snprintf(access->text, sizeof access->text, "this router cannot search or page a list until it is upgraded");
-        error = WP_E_VERSION;
-    }
     if (!error) {
         rows_take(listing, answer);
     }

@@ -80,9 +80,6 @@ int ctl_archive_run(const struct ctl_arguments *arguments)
     WP_TRY(ctl_access_open(arguments, &access));
     json_t *result = NULL;
     int status = ctl_call(access, "POST", "/v1/archive", json_object(), &result);
-    if (status == CTL_NOT_FOUND) {
-        status = ctl_fail(CTL_REFUSED, "this router is too old for the archive; upgrade all routers");
-    }
     if (!status && arguments->out) {
         status = copy_update(access, arguments->out, result);
     }

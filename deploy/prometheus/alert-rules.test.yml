@@ -887,16 +887,3 @@ tests:
       - expr: count(ALERTS{alertname="WardpostNoGateway", alertstate="firing"})
         eval_time: 12m
         exp_samples: [{labels: '{}', value: 1}]
-  - name: A server that is too old to export wardpost_alarm is reported, and its gauges still alert
-    interval: 1m
-    input_series:
-      - {series: 'wardpost_up{instance="old"}', values: 1x5}
-      - {series: 'wardpost_router_roles_vacant{instance="old"}', values: 1x5}
-      - {series: 'wardpost_up{instance="new"}', values: 1x5}
-      - {series: 'wardpost_alarm{instance="new", alarm="disk-low"}', values: 0x5}
-    promql_expr_test:
-      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
-        eval_time: 3m
-        exp_samples:
-          - {labels: '{alertname="WardpostNotMonitored", instance="old"}', value: 1}
-          - {labels: '{alertname="WardpostRoleVacant", instance="old"}', value: 1}

@@ -67,12 +67,12 @@ groups:
           description: Read its /readyz for the reason. A gateway reports this when it cannot reach a leader.
           alarm: leases-missing bridge-down
       - alert: WardpostNotMonitored
-        expr: absent(wardpost_up) or (wardpost_up unless ignoring (alarm) wardpost_alarm)
+        expr: absent(wardpost_up)
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: Prometheus gets no metrics from Wardpost, or a server is too old for these rules.
-          description: Check the scrape targets, the firewall and management.allow_remote. Upgrade the servers before the rules.
+          summary: Prometheus gets no metrics from Wardpost.
+          description: Check the scrape targets, the firewall and management.allow_remote.
       - alert: WardpostGatewayDisconnected
         expr: >-
           wardpost_router_gateways_disconnected > 0

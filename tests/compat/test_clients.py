@@ -8,7 +8,6 @@ import pytest
 
 from conftest import ROOT, need_program, run, wait_until
 from enrolled import await_plan
-from photos import PHOTO
 from polls import trace_steps
 from screens import differences, screens_of
 
@@ -37,33 +36,6 @@ def test_the_released_client_works_with_a_current_cluster(release, updated, make
     cluster.ctl("device", "lock", "old/phone")
     wait_until(lambda: old.ask("state")["refused"] == "locked", 30, "the lock")
     old.wardpost("chats", check=77)
-
-
-def test_the_released_client_pages_and_is_paged(release, updated, make_home):
-    cluster = updated
-    cluster.ctl("policy", "set", "stat_deadline_s", "1")
-    old, new = make_home(release, cluster.link("old")), make_home(CURRENT, cluster.link("new"))
-    cluster.ctl("user", "set", "new", "--name", "Nia Newman")
-    wait_until(lambda: [row["user"] for answer in old.json("find", "newman", check=None)
-                        for row in answer.get("people", [])] == ["new"], 30, "a complete search")
-    # A delivery proves that a device has subscribed, and so that the cluster expects it to acknowledge.
-    old.wardpost("send", "new", "hello", "--wait")
-    new.wardpost("send", "old", "hello", "--wait")
-
-    def page(sender, recipient, user):
-        stat = sender.send(user, "bed 4", lane="stat", photo=PHOTO)["id"]
-        wait_until(lambda: "overdue" in sender.ask("message", id=stat)["message"], 30, "the deadline")
-        wait_until(lambda: recipient.json("ack"), 30, "the STAT")
-        key = recipient.json("ack", stat)[0]["key"]
-        assert recipient.ask("photo", key=key)["data"] == PHOTO
-        answer = wait_until(lambda: sender.ask("message", id=stat)["message"].get("acknowledged"), 30,
-                            "the acknowledgement")
-        assert answer["person"] == user
-
-    page(old, new, "new")
-    page(new, old, "old")
-    old.wardpost("duty", "off", "new")
-    wait_until(lambda: new.ask("profile", user="old").get("cover") == "new", 30, "the cover")
 
 
 def test_the_released_client_uses_roles_groups_and_recalls(release, updated, make_home):

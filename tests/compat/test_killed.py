@@ -16,8 +16,7 @@ from screens import differences
 from . import test_history, test_homes
 from .test_open_pages import CHAIN, DEADLINE_S, Pages
 from .test_stored import LANES, assert_only_the_logs_have, by_lane, directory, mailbox, publish
-from .versions import (ACT, CURRENT, HISTORY, V0_5, V0_6, changes, recorded_by, restricted, served_level,
-                       stored_since)
+from .versions import ACT, CURRENT, HISTORY, V0_5, V0_6, recorded_by, restricted, served_level, stored_since
 from .ward import PIN
 
 ROUNDS = ("stored", "logged")
@@ -202,7 +201,7 @@ class Killed(Pages):
         for user, home in self.homes.items():
             home.start(CURRENT)
             shown = test_homes.unsorted(test_homes.screens(home))
-            assert not (changed := changes(shown, self.screens[user])), "\n".join(changed)
+            assert restricted(shown, self.screens[user]) == self.screens[user]
             home.stop()
 
     def assert_pages_escalate(self):

@@ -1,7 +1,6 @@
-"""Released clients, data and backups across a restore or recovery by the current version."""
+"""Released data and backups across a restore or recovery by the current version."""
 
 from collections.abc import Callable
-from pathlib import Path
 
 from catchup import check_digests
 from conftest import wait_until
@@ -9,32 +8,6 @@ from disasters import empty
 
 from .versions import CURRENT, V0_2, Cluster, Home, Version, served_level, stored_since
 from .ward import Ward
-
-
-def test_a_released_client_keeps_its_store_and_carries_on(
-    release: Version, updated: Cluster, make_home: Callable[..., Home], tmp_path: Path
-) -> None:
-    cluster = updated
-    old, new = make_home(release, cluster.link("old")), make_home(CURRENT, cluster.link("new"))
-    cluster.ctl("backup", "create", tmp_path / "backup")
-    old.stop()
-    new.send("old", "lost")
-    wait_until(lambda: new.states("@old") == ["sent"], 30, "acceptance")
-    new.stop()
-    empty(cluster, "router-1")
-    cluster.start("router-1")
-    old.start()
-    wait_until(lambda: cluster.log("gateway-1").count("reason=unknown-device"), 60, "the refusal")
-    old.send("new", "queued")
-
-    cluster.ctl("backup", "restore", tmp_path / "backup")
-    cluster.ctl("device", "release", "--all")
-    new.start()
-    old.ask("chats")
-    wait_until(lambda: old.ask("state")["online"], 90, "the connection")
-    wait_until(lambda: old.texts("@new") == ["queued", "lost"], 30, "the resend")
-    wait_until(lambda: new.texts("@old") == ["lost", "queued"], 30, "the queued message")
-    assert "reason=removed" not in old.log()
 
 
 def store_a_backup(ward: Ward) -> None:

@@ -185,10 +185,6 @@ def test_a_rolling_upgrade_under_load_loses_nothing(release, make_cluster, make_
     check_digests(cluster)
 
 
-def test_a_new_cluster_starts_at_the_highest_level(make_cluster):
-    assert make_cluster(CURRENT).level() == CURRENT.level
-
-
 def assert_gateway_is_refused(cluster, version):
     cluster.kill("gateway-1", "TERM")
     command = [version.program("wardpost-gateway"), "--config", cluster.dir / "gateway-1/gateway.yaml"]

@@ -255,15 +255,6 @@ def json_values(text):
     return values
 
 
-def changes(new, old, path=""):
-    """Describes each value of `old` that `new` lacks or has changed."""
-    if isinstance(new, dict) and isinstance(old, dict):
-        return [line for name in old for line in changes(new.get(name), old[name], f"{path}/{name}")]
-    if isinstance(new, list) and isinstance(old, list) and len(new) == len(old):
-        return changes(dict(enumerate(new)), dict(enumerate(old)), path)
-    return [] if new == old else [f"{path} is {new!r}, was {old!r}"]
-
-
 def restricted(new, old):
     """Returns `new` without the object members that `old` lacks, since a later version may add members."""
     if isinstance(new, dict) and isinstance(old, dict):

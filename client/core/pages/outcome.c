@@ -246,11 +246,6 @@ void wp_outcomes_apply(struct wp_core *core, struct wp_slice id, int64_t key)
     wp_stat_catch_up(core, key, id);
 }
 
-static bool state_arrived(int state)
-{
-    return state == WP__HOME_STATE__HOME_DELIVERED || state == WP__HOME_STATE__HOME_READ;
-}
-
 /* A recalled message or its recall has come back, so `person` gets the recall alone. Returns whether that is
  * new. */
 static bool recall_again(struct wp_core *core, Wp__HomeMessage *message, const char *person, size_t *room)
@@ -629,20 +624,6 @@ static bool read_counts(const Wp__HomeMessage *message, const char *person)
            (kind == WP_ADDRESS_TEAM && !planned && !message->people_known);
 }
 
-/* Release 0.2.0 shows a recall as a message with the same id, and reports when that marker is read. */
-static bool marker_read(
-    const struct wp_row *row, const Wp__HomeMessage *message, const struct wp_outcome *outcome)
-{
-    bool arrived =
-        wp_message_address(message).kind == WP_ADDRESS_USER && state_arrived((int)row->state);
-    for (size_t i = 0; i < message->n_people && !arrived; i++) {
-        arrived = strcmp(message->people[i]->person, outcome->person) == 0 &&
-                  state_arrived((int)message->people[i]->state);
-    }
-    return outcome->state == WP__HOME_STATE__HOME_READ && !arrived &&
-           outcome->time_ms >= message->recall->time_ms;
-}
-
 /* True: the message has changed and is to be saved. */
 static bool outcome_take(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, size_t *room,
     const struct wp_outcome *outcome, bool resend)
@@ -659,7 +640,7 @@ static bool outcome_take(struct wp_core *core, struct wp_row *row, Wp__HomeMessa
     if (message->recall && outcome->error == WP_E_STALE_DEVICES) {
         return recall_again(core, message, outcome->person, room);
     }
-    if (message->recall && (outcome->error == WP_E_RESEND || marker_read(row, message, outcome))) {
+    if (message->recall && outcome->error == WP_E_RESEND) {
         return false;
     }
     if (outcome->state == WP__HOME_STATE__HOME_SENT && outcome->error == WP_E_RESEND) {

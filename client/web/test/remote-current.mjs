@@ -8,8 +8,8 @@ import { eventually, WAIT_MS } from "./ward.mjs";
 const READING_MS = 600; // The app marks as read only what stays on the screen.
 const STATS_PER_LOOK = 4;
 const LABELS = { acknowledge: "Take", decline: "Can't", finish: "Done" };
-/** The row of a STAT that rings for this user. Release 0.5.0, whose list has no bar below it, colours only those. */
-const RINGING = ":is([data-alert=answer] > *, .list-pane:not(:has(nav)) .stat)";
+/** The row of a STAT that rings for this user. */
+const RINGING = ":is([data-alert=answer] > *)";
 
 /** Runs in the page, because a day has too many messages for a round trip each. With `explained`, it also opens their details. */
 async function rowsOf({ explained, key, ringing, waitMs }) {

@@ -95,7 +95,7 @@ struct wp_plan_part {
     char *next[WP_ROLE_STEPS_MAX];
     char *eligible[WP_PLAN_ELIGIBLE_MAX];
 };
-/* Answers the RPC "plan". WP_OK, WP_E_FEATURE_LEVEL, WP_E_INVALID or WP_E_UNKNOWN_RECIPIENT. */
+/* Answers the RPC "plan". WP_OK, WP_E_INVALID or WP_E_UNKNOWN_RECIPIENT. */
 [[nodiscard]] int wp_machine_plan(
     const struct wp_machine *machine, const Wp__PlanAsk *ask, uint64_t now_ms, struct wp_plan_part *ret_plan);
 
@@ -107,8 +107,8 @@ struct wp_previous {
     uint32_t shards[WP_PREVIOUS_READERS_MAX];
     char *readers[WP_PREVIOUS_READERS_MAX];
 };
-/* Answers the RPC "previous" of `sender`, and changes nothing. The answer also borrows from `ask`. WP_OK,
- * WP_E_FEATURE_LEVEL or WP_E_INVALID. */
+/* Answers the RPC "previous" of `sender`, and changes nothing. The answer also borrows from `ask`. WP_OK or
+ * WP_E_INVALID. */
 [[nodiscard]] int wp_machine_previous(struct wp_machine *machine, const char *sender,
     const Wp__PreviousAsk *ask, uint64_t now_ms, struct wp_previous *ret_previous);
 

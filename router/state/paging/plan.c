@@ -125,9 +125,6 @@ int wp_machine_plan(
     const struct wp_machine *machine, const Wp__PlanAsk *ask, uint64_t now_ms, struct wp_plan_part *ret_plan)
 {
     struct wp_address to = wp_address_parse(ask->address);
-    if (machine->level < 3) {
-        return WP_E_FEATURE_LEVEL;
-    }
     if (!wp_address_valid(to.name)) {
         return WP_E_INVALID;
     }
@@ -151,7 +148,7 @@ int wp_machine_plan(
     } else {
         chain_plan(machine, ask, rota, plan);
     }
-    if (rota && !ask->step && machine->level >= 5) {
+    if (rota && !ask->step) {
         eligible_plan(rota, now_ms, plan);
     }
     return WP_OK;

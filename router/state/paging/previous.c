@@ -85,9 +85,6 @@ int wp_machine_previous(struct wp_machine *machine, const char *sender, const Wp
     answer->pages = ret_previous->pages;
     answer->shards = ret_previous->shards;
     answer->readers = ret_previous->readers;
-    if (machine->level < 4) {
-        return WP_E_FEATURE_LEVEL;
-    }
     if (ask->link_key.len == WP_ALERT_SIZE) {
         wp_reports_describe(machine, sender, ask, now_ms, ret_previous);
         if (!ask->alert) {

@@ -171,8 +171,7 @@ TEST(a_resolution_is_dated_by_the_last_second_of_its_alert)
     assert_int_equal(time_of(3), EIGHT_S + 3600);
     assert_int_equal(time_of(4), 0);
     assert_string_equal(bridge_rig_page(&rig, 2, "repeat_key"), "");
-    /* It also ends the page that a bridge of 0.3.0 has sent. */
-    assert_string_equal(bridge_rig_page(&rig, 5, "alert_key"), "{" FRIDGE "}\n" NINE "\n#facilities");
+    assert_int_equal(json_array_size(rig.pages), 5);
 }
 
 TEST(an_alerts_page_has_its_annotations_labels_and_start)
