@@ -215,8 +215,8 @@ def test_upgrade(tmp_path):
         assert apply == [INIT, PLAY]
         admin.run(tools)
         version = admin.run("wardpostctl --version").stdout.split()[1]
-        assert "-e downtime=true" in admin.run(f"{INIT}; {PLAY}", check=None).stdout
-        assert "would run systemctl stop" in assert_no_change(hospital, "--check -e downtime=true")
+        assert "-e downtime=true" in hospital.apply(check=None)
+        assert "would stop" in assert_no_change(hospital, "--check -e downtime=true")
         with load(hospital, "upgrade", outage_s=600):
             hospital.apply("-e downtime=true")
             admin.run("apt install ./wardpost-client_*.deb; wardpost --home switchboard stop")
