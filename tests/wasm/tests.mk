@@ -7,7 +7,7 @@ support := $(call objects_of,tests/wasm/support.c tests/support/test.c tests/uni
 	$(src)/cmocka/src/cmocka.c)
 
 test_flags := -O1 -w -I. -Itests/wasm/include -I$(src)/cmocka/include -DWP_BUG=0 -D_UINTPTR_T_DEFINED -include stdint.h -D_WASI_EMULATED_SIGNAL
-$(out)/objects/tests/%: flags = $(test_flags) -std=gnu23 -include tests/wasm/support.h
+$(out)/objects/tests/%: flags = $(test_flags) -std=gnu23 -DWP_VERSION='"$(version)"' -include tests/wasm/support.h
 $(out)/objects/$(src)/cmocka/%: flags = $(test_flags) -DHAVE_SIGNAL_H -DHAVE_STRINGS_H -DHAVE_INTTYPES_H -DHAVE_STRUCT_TIMESPEC
 $(support) $(call objects_of,$(tests)): tests/wasm/tests.mk | $(schema_code)
 

@@ -134,6 +134,7 @@ async function checkPersonalPhone(t, release) {
   await ann.shows(["Bed 3: chest pain", "ECG is normal"]);
   await ann.openPage("Bed 3"); // A text that arrives on an untouched screen stays unread, and would keep the page open.
   await ann.leave("Thanks");
+  await di.wardpost("inbox"); // An answer stays on its writer's list until it has been read.
   await ann.lists([]);
   for (const page of ["Bed 2", "Bed 3", "Bed 4"]) {
     await eventually(async () => assert.equal((await messageOn(di, page)).status.code, "done"));
