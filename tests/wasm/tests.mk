@@ -4,7 +4,7 @@ include client/wasm/wasm.mk
 tests := $(wildcard $(addprefix tests/unit/client/test_,device_*.c client_connection.c client_retry.c \
 	$(patsubst %,agent_%.c,authenticity core lease lost order rollback time)))
 support := $(call objects_of,tests/wasm/support.c tests/support/test.c tests/unit/client/agent_rig.c tests/unit/client/fake_host.c \
-	$(src)/cmocka/src/cmocka.c)
+	tests/unit/client/rig_home.c $(src)/cmocka/src/cmocka.c)
 
 test_flags := -O1 -w -I. -Itests/wasm/include -I$(src)/cmocka/include -DWP_BUG=0 -D_UINTPTR_T_DEFINED -include stdint.h -D_WASI_EMULATED_SIGNAL
 $(out)/objects/tests/%: flags = $(test_flags) -std=gnu23 -DWP_VERSION='"$(version)"' -include tests/wasm/support.h
