@@ -1,11 +1,14 @@
 #include "proto/page/codec.h"
 
+#include <string.h>
+
 #include "base/bytes.h"
 #include "proto/address.h"
+#include "proto/page/correction.h"
 #include "proto/page/query.h"
 
 static_assert((int)WP_ACT_LEAVE == (int)WP__ACT__KIND__LEAVE &&
-                  (int)WP_MANNER_NOTE == (int)WP__ACT__MANNER__NOTE &&
+                  (int)WP_MANNER_CORRECTION == (int)WP__ACT__MANNER__CORRECTION &&
                   (int)WP_PASS_FOR_ASKER == (int)WP__ACT__PASSING__FOR_ASKER &&
                   (int)WP_PART_RELIEVED == (int)WP__PAGE_PART__STATE__RELIEVED &&
                   (int)WP_SIDE_ANSWERER == (int)WP__PAGE_PART__SIDE__ANSWERER,
@@ -29,13 +32,14 @@ struct wp_page_status *wp_page_status_buffer_init(struct wp_page_status_buffer *
 /* clang-format off */
 #define STATUS_MEMBERS(X) \
     X(number) X(lane) X(from_system) X(climbs) X(was_taken) X(has_answer) X(is_overdue) X(is_ended) \
-    X(is_homeless) X(due_ms) X(changed_ms) X(was_ended) X(finished_at)
+    X(is_homeless) X(due_ms) X(changed_ms) X(was_ended) X(finished_at) X(level)
 #define PART_MEMBERS(X) \
     X(time_ms) X(turn) X(ended_at) X(relieved_by) X(due_ms) X(seen) X(alerts) X(alerted_at) X(is_hand_over) \
     X(is_late) X(is_holder) X(is_hidden) X(has_opened) X(has_taken) X(has_gone) X(owes_thanks) \
-    X(opened_ms) X(asks_too) X(is_desk)
+    X(opened_ms) X(asks_too) X(is_desk) X(owes_correction)
 #define TEXT_MEMBERS(X) \
-    X(tag) X(number) X(time_ms) X(due_ms) X(is_answer) X(is_seen) X(is_late) X(is_recalled)
+    X(tag) X(number) X(time_ms) X(due_ms) X(is_answer) X(is_seen) X(is_late) X(is_recalled) \
+    X(lost_race) X(is_outdated) X(awaits_answer)
 /* clang-format on */
 #define COPY(member) to->member = from->member;
 
@@ -60,6 +64,10 @@ static void text_encode(const struct wp_page_text *from, Wp__PageText *to)
     to->writer = wp_lend_text(from->writer);
     to->side = (Wp__PagePart__Side)from->side;
     to->manner = (Wp__Act__Manner)from->manner;
+    to->crossed = from->crossed;
+    if (from->reader) {
+        to->reader = wp_lend_text(from->reader);
+    }
 }
 
 void wp_page_status_encode(const struct wp_page_status *status, const uint8_t id[WP_UUID_SIZE],
@@ -110,15 +118,20 @@ static bool part_decode(const Wp__PagePart *from, struct wp_page_part *to)
     return true;
 }
 
-static bool text_decode(const Wp__PageText *from, struct wp_page_text *to)
+static bool text_decode(const Wp__PageText *from, uint32_t index, struct wp_page_text *to)
 {
     if (!wp_address_valid(from->writer) || !side_is_valid(from->side) ||
-        (uint32_t)from->manner >= WP_MANNERS) {
+        (uint32_t)from->manner >= WP_MANNERS || from->crossed > index) {
         return false;
     }
-    *to = (struct wp_page_text){
-        .writer = from->writer, .side = (enum wp_side)from->side, .manner = (enum wp_manner)from->manner};
+    *to = (struct wp_page_text){.writer = from->writer,
+        .side = (enum wp_side)from->side,
+        .manner = (enum wp_manner)from->manner,
+        .crossed = (uint8_t)from->crossed};
     TEXT_MEMBERS(COPY)
+    if (wp_address_valid(from->reader)) {
+        to->reader = from->reader;
+    }
     return true;
 }
 
@@ -146,7 +159,7 @@ bool wp_page_status_decode(const Wp__PageStatus *message, struct wp_page_status_
         }
     }
     for (; to->text_count < from->n_texts; to->text_count++) {
-        if (!text_decode(from->texts[to->text_count], &to->texts[to->text_count])) {
+        if (!text_decode(from->texts[to->text_count], to->text_count, &to->texts[to->text_count])) {
             return false;
         }
     }
@@ -163,10 +176,15 @@ bool wp_act_is_valid(const Wp__Act *act)
 {
     if (!reference_is_valid(act->page) || act->id.len != WP_UUID_SIZE || !wp_address_valid(act->person) ||
         (uint32_t)act->kind > WP_ACT_LEAVE || (uint32_t)act->manner >= WP_MANNERS ||
-        (uint32_t)act->passing >= WP_PASSINGS || act->n_seen > WP_PAGE_TEXTS_MAX) {
+        (uint32_t)act->passing >= WP_PASSINGS || act->n_seen > WP_PAGE_TEXTS_MAX ||
+        act->n_shown > WP_PAGE_TEXTS_MAX) {
         return false;
     }
     enum wp_manner manner = (enum wp_manner)act->manner;
+    if (manner == WP_MANNER_CORRECTION &&
+        (act->kind != WP__ACT__KIND__WRITE || strcmp(act->person, act->page->sender) != 0)) {
+        return false;
+    }
     if (act->kind == WP__ACT__KIND__FORWARD) {
         return wp_address_valid(act->target) && (manner == WP_MANNER_QUIET || manner == WP_MANNER_NOTE);
     }
@@ -187,6 +205,22 @@ bool wp_act_is_valid(const Wp__Act *act)
     }
 }
 
+/* A bit for each text that one of the tags stands for. */
+static uint64_t texts_decode(const struct wp_page_status *status, const uint32_t *tags, size_t count)
+{
+    uint64_t bits = 0;
+    for (uint32_t index = 0; index < status->text_count; index++) {
+        uint32_t tag = status->texts[index].tag;
+        if (status->texts[index].is_recalled && wp_page_has_level_7(status)) {
+            tag = wp_recall_tag(tag);
+        }
+        for (size_t i = 0; i < count; i++) {
+            bits |= (uint64_t)(tags[i] == tag) << index;
+        }
+    }
+    return bits;
+}
+
 struct wp_page_act wp_act_decode(const struct wp_page_status *status, const Wp__Act *act)
 {
     struct wp_page_act decoded = {.kind = (enum wp_act_kind)act->kind,
@@ -194,15 +228,16 @@ struct wp_page_act wp_act_decode(const struct wp_page_status *status, const Wp__
         .passing = (enum wp_passing)act->passing,
         .is_hand_over = act->is_hand_over,
         .person = act->person,
+        .seen = texts_decode(status, act->seen, act->n_seen),
         .tag = wp_text_tag(act->id.data)};
     if (act->target[0]) {
         decoded.target = act->target;
     }
-    for (size_t i = 0; i < act->n_seen; i++) {
-        uint32_t index = wp_text_index(status, act->seen[i]);
-        if (index < status->text_count) {
-            decoded.seen |= UINT64_C(1) << index;
-        }
+    if (!wp_page_has_level_7(status)) {
+        return decoded;
     }
+    const struct wp_page_text *heading = wp_correction_newest(status);
+    decoded.is_outdated = heading && heading->tag != act->heading && decoded.manner != WP_MANNER_CORRECTION;
+    wp_act_crossing_find(status, &decoded, texts_decode(status, act->shown, act->n_shown), act->basis);
     return decoded;
 }

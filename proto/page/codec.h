@@ -23,6 +23,11 @@ struct wp_page_status_message {
 /* How a status and an act name the text with this ID. */
 uint32_t wp_text_tag(const uint8_t id[WP_UUID_SIZE]);
 
+/* From level 7, an act names the recall of a text by this tag. Having opened the text says nothing of it. */
+static inline uint32_t wp_recall_tag(uint32_t tag)
+{
+    return ~tag;
+}
 /* Empties the buffer's status, and gives it the buffer's arrays. */
 struct wp_page_status *wp_page_status_buffer_init(struct wp_page_status_buffer *buffer);
 /* The result borrows from `status` and `id`. The caller adds `epoch` and `acts`. */

@@ -56,34 +56,116 @@ static bool forward_is_possible(
            (side == WP_SIDE_ANSWERER || wp_side_is_open(status, WP_SIDE_ANSWERER));
 }
 
-static bool is_overtaken(const struct wp_page_status *status, const struct wp_page_act *act, uint32_t basis)
+static const struct wp_page_part *actor_find(const struct wp_page_status *status, const char *person)
 {
     static const struct wp_page_part reader = {.side = WP_SIDE_ANSWERER, .state = WP_PART_RELIEVED};
-    const struct wp_page_part *part = wp_part_of(status, act->person);
+    const struct wp_page_part *part = wp_part_of(status, person);
     if (!part) {
-        part = &reader;
+        return &reader;
     }
-    bool was_ended = part->ended_at > basis;
+    return part;
+}
+
+static enum wp_void_reason void_if(bool condition, enum wp_void_reason reason)
+{
+    if (condition) {
+        return reason;
+    }
+    return WP_VOID_NONE;
+}
+
+static enum wp_void_reason done_void_reason(const struct wp_page_status *status,
+    const struct wp_page_part *part, const struct wp_page_act *act, uint32_t basis)
+{
+    if (part->ended_at > basis && part->state == WP_PART_RELIEVED) {
+        return WP_VOID_PART_ENDED;
+    }
+    if (act->is_outdated && part->side == WP_SIDE_ANSWERER) {
+        return WP_VOID_CORRECTED;
+    }
     /* A program that ends its own page need not read the replies that it has. */
     bool is_sender = strcmp(act->person, status->sender) == 0;
+    return void_if(has_crossed_text(status, part, act, is_sender ? basis : 0), WP_VOID_UNREAD_TEXT);
+}
+
+enum wp_void_reason wp_act_void_reason(
+    const struct wp_page_status *status, const struct wp_page_act *act, uint32_t basis)
+{
+    const struct wp_page_part *part = actor_find(status, act->person);
+    bool was_ended = part->ended_at > basis;
     switch (act->kind) {
     case WP_ACT_TAKE:
-        return was_ended && !(status->lane == WP__LANE__STAT && (part->has_taken || !status->is_ended));
+        if (status->lane == WP__LANE__STAT && (part->has_taken || !status->is_ended)) {
+            return WP_VOID_NONE;
+        }
+        return void_if(was_ended, WP_VOID_PART_ENDED);
     case WP_ACT_DECLINE:
-        return !wp_part_may_decline(part) && part->state != WP_PART_DECLINED;
+        return void_if(!wp_part_may_decline(part) && part->state != WP_PART_DECLINED, WP_VOID_NOT_ASKED);
     case WP_ACT_DONE:
-        return (was_ended && part->state == WP_PART_RELIEVED) ||
-               has_crossed_text(status, part, act, is_sender ? basis : 0);
+        return done_void_reason(status, part, act, basis);
     case WP_ACT_THANK:
-        return part->side != WP_SIDE_ASKER || has_crossed_text(status, part, act, 0);
+        if (part->side != WP_SIDE_ASKER) {
+            return WP_VOID_NOT_ASKER;
+        }
+        return void_if(has_crossed_text(status, part, act, 0), WP_VOID_UNREAD_TEXT);
     case WP_ACT_FORWARD:
-        return was_ended || !forward_is_possible(status, part, act);
+        if (was_ended) {
+            return WP_VOID_PART_ENDED;
+        }
+        return void_if(!forward_is_possible(status, part, act), WP_VOID_BAD_TARGET);
     case WP_ACT_HIDE:
-        return wp_part_is_open(part) &&
-               (!wp_part_is_shared(status, part) || has_crossed_text(status, part, act, 0));
+        if (!wp_part_is_open(part)) {
+            return WP_VOID_NONE;
+        }
+        if (!wp_part_is_shared(status, part)) {
+            return WP_VOID_OWN_WORK;
+        }
+        return void_if(has_crossed_text(status, part, act, 0), WP_VOID_UNREAD_TEXT);
     default:
-        return false;
+        return WP_VOID_NONE;
     }
+}
+
+/* The side's newest text that asks for attention, as its index plus 1, if it is another person's and is not
+ * among `known`; otherwise 0. */
+static uint8_t unknown_text_find(
+    const struct wp_page_status *status, enum wp_side side, const char *person, uint64_t known)
+{
+    for (uint32_t i = status->text_count; i-- > 0;) {
+        const struct wp_page_text *text = &status->texts[i];
+        if (text->side != side || !wp_manner_asks(text->manner) || text->is_recalled ||
+            strcmp(text->writer, person) == 0) {
+            continue;
+        }
+        if (known >> i & 1) {
+            return 0;
+        }
+        return (uint8_t)(i + 1);
+    }
+    return 0;
+}
+
+void wp_act_crossing_find(
+    const struct wp_page_status *status, struct wp_page_act *act, uint64_t shown, uint32_t basis)
+{
+    if (!wp_manner_asks(act->manner) || act->manner == WP_MANNER_CORRECTION) {
+        return;
+    }
+    const struct wp_page_part *part = actor_find(status, act->person);
+    uint64_t known = act->seen | shown;
+    if (part != wp_part_of_team(status)) {
+        known |= part->seen;
+    }
+    act->crossed = unknown_text_find(status, wp_side_other(part->side), act->person, known);
+    if (part->side != WP_SIDE_ANSWERER) {
+        return;
+    }
+    /* Two members who answer at once may give two different orders, whether or not either taps Take. */
+    if (act->crossed == 0) {
+        act->crossed = unknown_text_find(status, WP_SIDE_ANSWERER, act->person, known);
+    }
+    act->lost_race = wp_part_of_team(status) && status->was_taken && part->state == WP_PART_RELIEVED &&
+                     part->ended_at > basis;
 }
 
 static uint32_t new_parts_count(const struct wp_page_status *status, const struct wp_page_act *act)
@@ -93,8 +175,11 @@ static uint32_t new_parts_count(const struct wp_page_status *status, const struc
         count++;
     }
     const char *newcomer = wp_page_status_newcomer(status, act);
-    if (newcomer && !wp_part_find(status, newcomer)) {
-        count++;
+    if (newcomer) {
+        return count + !wp_part_find(status, newcomer);
+    }
+    if (wp_page_has_level_7(status) && (act->manner == WP_MANNER_NO_TEXT || wp_part_spare(status))) {
+        return 0; /* The person gets the place of a spare part. */
     }
     return count;
 }
@@ -107,7 +192,7 @@ enum wp_act_verdict wp_page_status_judge(
         (act->manner != WP_MANNER_NO_TEXT && status->text_count == WP_PAGE_TEXTS_MAX)) {
         return WP_ACT_NO_ROOM;
     }
-    if (is_overtaken(status, act, basis)) {
+    if (wp_act_void_reason(status, act, basis) != WP_VOID_NONE) {
         return WP_ACT_OVERTAKEN;
     }
     return WP_ACT_APPLIES;
@@ -116,8 +201,14 @@ enum wp_act_verdict wp_page_status_judge(
 struct wp_page_act wp_act_void(struct wp_page_act act)
 {
     if (act.kind == WP_ACT_FORWARD || act.manner == WP_MANNER_NO_TEXT) {
-        return (struct wp_page_act){
+        struct wp_page_act opening = {
             WP_ACT_OPEN, .person = act.person, .seen = act.seen, .time_ms = act.time_ms};
+        if (act.kind == WP_ACT_DONE && act.is_outdated) { /* The person has worked on the wrong heading. */
+            opening.is_outdated = true;
+            opening.deadline_s = act.deadline_s;
+            opening.kind = WP_ACT_WRITE; /* Without a text, it only gives the person a part. */
+        }
+        return opening;
     }
     act.kind = WP_ACT_WRITE;
     return act;

@@ -5,6 +5,7 @@
 
 #include "base/bug.h"
 #include "proto/address.h"
+#include "proto/page/correction.h"
 
 struct wp_page_part *wp_part_find(const struct wp_page_status *status, const char *name)
 {
@@ -42,6 +43,50 @@ const struct wp_page_part *wp_part_first(
         }
     }
     return NULL;
+}
+
+bool wp_part_has_written(const struct wp_page_status *status, const struct wp_page_part *part, bool an_answer)
+{
+    for (uint32_t i = 0; i < status->text_count; i++) {
+        const struct wp_page_text *text = &status->texts[i];
+        if (!text->is_recalled && (text->is_answer || !an_answer) && strcmp(text->writer, part->name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_forwarder(const struct wp_page_status *status, const struct wp_page_part *part)
+{
+    for (uint32_t i = 0; i < status->part_count; i++) {
+        const char *forwarder = status->parts[i].forwarder;
+        if (forwarder && strcmp(forwarder, part->name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Only a page to a very large team runs full. It then forgets somebody whose part has ended before somebody
+ * who is asked, and a silent person before a writer. */
+struct wp_page_part *wp_part_spare(const struct wp_page_status *status)
+{
+    struct wp_page_part *spare = NULL;
+    unsigned least = UINT32_MAX;
+    for (uint32_t i = 0; i < status->part_count; i++) {
+        struct wp_page_part *part = &status->parts[i];
+        if (part->side != WP_SIDE_ANSWERER || part->state == WP_PART_TAKEN || part->asks_too ||
+            part == wp_part_of_team(status) || wp_part_is_pending(part) || is_forwarder(status, part)) {
+            continue;
+        }
+        unsigned cost = 4U * wp_part_has_written(status, part, false) +
+                        2U * (wp_part_is_open(part) && !part->is_hidden) + (part->state != WP_PART_RELIEVED);
+        if (cost < least) {
+            spare = part;
+            least = cost;
+        }
+    }
+    return spare;
 }
 
 bool wp_part_is_shared(const struct wp_page_status *status, const struct wp_page_part *part)
@@ -86,11 +131,21 @@ const struct wp_page_text *wp_text_unseen(const struct wp_page_status *status, e
     return NULL;
 }
 
+/* Whether the text is an answerer's, and was written before its writer saw an asker's. */
+static bool has_crossed_question(const struct wp_page_status *status, const struct wp_page_text *text)
+{
+    return text->crossed != 0 && text->side == WP_SIDE_ANSWERER &&
+           status->texts[text->crossed - 1].side == WP_SIDE_ASKER &&
+           !status->texts[text->crossed - 1].is_recalled;
+}
+
 const struct wp_page_text *wp_text_last(const struct wp_page_status *status)
 {
     for (uint32_t i = status->text_count; i-- > 0;) {
-        if (wp_manner_asks(status->texts[i].manner) && !status->texts[i].is_recalled) {
-            return &status->texts[i];
+        const struct wp_page_text *text = &status->texts[i];
+        if (wp_manner_asks(text->manner) && !text->is_recalled && !text->is_outdated &&
+            !has_crossed_question(status, text)) {
+            return text;
         }
     }
     return NULL;
@@ -164,6 +219,9 @@ static bool is_opened_by_present_asker(const struct wp_page_status *status, uint
 
 bool wp_text_is_opened(const struct wp_page_status *status, uint32_t index)
 {
+    if (status->texts[index].manner == WP_MANNER_CORRECTION) {
+        return !wp_correction_awaited(status);
+    }
     if (status->texts[index].side == WP_SIDE_ANSWERER) {
         return is_opened_by_present_asker(status, index);
     }
@@ -177,10 +235,18 @@ bool wp_text_is_opened(const struct wp_page_status *status, uint32_t index)
 
 const struct wp_page_part *wp_text_awaited(const struct wp_page_status *status, uint32_t index)
 {
-    if (status->texts[index].is_seen) {
+    const struct wp_page_text *text = &status->texts[index];
+    if (!wp_text_is_pending(text)) {
         return NULL;
     }
-    return addressed_find(status, index, false);
+    if (text->manner == WP_MANNER_CORRECTION) {
+        return wp_correction_awaited(status);
+    }
+    const struct wp_page_part *awaited = addressed_find(status, index, text->is_seen);
+    if (!awaited && text->is_seen) {
+        return addressed_find(status, index, false); /* Its reader has passed the page on. */
+    }
+    return awaited;
 }
 
 /* Whether a person on this side has not been relieved. */
@@ -221,8 +287,7 @@ const struct wp_page_text *wp_text_unseen_for(
     return NULL;
 }
 
-/* Whether the person was only asked, and somebody on the same side who has not gone has the page too. */
-static bool has_stand_in(const struct wp_page_status *status, const struct wp_page_part *part)
+bool wp_part_has_stand_in(const struct wp_page_status *status, const struct wp_page_part *part)
 {
     if (part->state != WP_PART_ASKED || wp_part_is_pending(part)) {
         return false;
@@ -244,6 +309,9 @@ bool wp_text_rings(const struct wp_page_status *status, const char *person)
         return false;
     }
     const struct wp_page_text *text = &status->texts[status->text_count - 1];
+    if (text->manner == WP_MANNER_CORRECTION) {
+        return part->owes_correction;
+    }
     if (wp_part_is_pending(part) && part->turn == text->number) {
         return true; /* The text forwards the page to this person. */
     }
@@ -252,7 +320,7 @@ bool wp_text_rings(const struct wp_page_status *status, const char *person)
         return false;
     }
     bool is_routine = wp_text_lane(status->lane, text->manner) == WP__LANE__ROUTINE;
-    if (part->has_gone && (is_routine || has_stand_in(status, part))) {
+    if (part->has_gone && (is_routine || wp_part_has_stand_in(status, part))) {
         return false;
     }
     bool was_stopped = part->state == WP_PART_DONE && part->ended_at == text->number;
@@ -261,7 +329,7 @@ bool wp_text_rings(const struct wp_page_status *status, const char *person)
 
 Wp__Lane wp_text_lane(Wp__Lane page_lane, enum wp_manner manner)
 {
-    if (manner == WP_MANNER_URGENT || (manner == WP_MANNER_NORMAL && page_lane != WP__LANE__ROUTINE)) {
+    if (manner == WP_MANNER_URGENT || (wp_manner_asks(manner) && page_lane != WP__LANE__ROUTINE)) {
         return WP__LANE__URGENT;
     }
     return WP__LANE__ROUTINE;
@@ -289,7 +357,8 @@ bool wp_page_status_is_pressed(const struct wp_page_status *status)
 {
     for (uint32_t i = status->text_count; i-- > 0 && status->texts[i].number > status->finished_at;) {
         const struct wp_page_text *text = &status->texts[i];
-        if (text->is_recalled) {
+        if (text->is_recalled || (text->is_answer && text->is_outdated) ||
+            has_crossed_question(status, text)) {
             continue;
         }
         if (text->is_answer || (text->side == WP_SIDE_ASKER && text->manner == WP_MANNER_URGENT)) {
@@ -449,6 +518,18 @@ bool wp_forward_is_undone_by(const struct wp_page_part *reader, const struct wp_
     return wp_part_is_open(reader) || reader->prior_state == WP_PART_RELIEVED;
 }
 
+bool wp_text_can_be_recalled(const struct wp_page_status *status, uint32_t index)
+{
+    const struct wp_page_text *text = &status->texts[index];
+    for (uint32_t i = index + 1; text->reader && i < status->text_count; i++) {
+        const struct wp_page_text *later = &status->texts[i];
+        if (later->reader && !later->is_recalled && strcmp(later->writer, text->reader) == 0) {
+            return false;
+        }
+    }
+    return !text->is_recalled && text->manner != WP_MANNER_CORRECTION;
+}
+
 const struct wp_page_part *wp_forward_late_for(
     const struct wp_page_status *status, const struct wp_page_part *part)
 {
@@ -478,7 +559,8 @@ const struct wp_page_text *wp_text_late_for(
     for (uint32_t i = 0; i < status->text_count; i++) {
         const struct wp_page_text *text = &status->texts[i];
         bool shares_side = text->side == part->side && wp_part_is_open(part);
-        if (text->is_late && !text->is_seen && (shares_side || waits_for_text(status, part, text))) {
+        if (text->is_late && wp_text_is_pending(text) &&
+            (shares_side || waits_for_text(status, part, text))) {
             return text;
         }
     }

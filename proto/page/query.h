@@ -48,7 +48,19 @@ static inline enum wp_side wp_side_other(enum wp_side side)
 /* Whether the other side has to see a text of this manner. */
 static inline bool wp_manner_asks(enum wp_manner manner)
 {
-    return manner == WP_MANNER_NORMAL || manner == WP_MANNER_URGENT;
+    return manner == WP_MANNER_NORMAL || manner == WP_MANNER_URGENT || manner == WP_MANNER_CORRECTION;
+}
+
+/* Whether the text counts as an answer to the page as it stands now. */
+static inline bool wp_text_answers(const struct wp_page_text *text)
+{
+    return text->is_answer && !text->is_recalled && !text->is_outdated;
+}
+
+/* Whether the text's deadline, if it has one, still applies. */
+static inline bool wp_text_is_pending(const struct wp_page_text *text)
+{
+    return !text->is_seen || text->awaits_answer;
 }
 
 /* Whether the page is a STAT for which the cluster still looks for a taker. */
@@ -66,8 +78,15 @@ const struct wp_page_part *wp_part_of(const struct wp_page_status *status, const
 /* The first part of the side in this state, or NULL. */
 const struct wp_page_part *wp_part_first(
     const struct wp_page_status *status, enum wp_side side, enum wp_part_state state);
+/* The part that a full page gives up for somebody who acts, or NULL. */
+struct wp_page_part *wp_part_spare(const struct wp_page_status *status);
+/* Whether the person has written a text that is not recalled: any, or only an answer. */
+bool wp_part_has_written(
+    const struct wp_page_status *status, const struct wp_page_part *part, bool an_answer);
 /* Whether the person is asked only as one of a team that is still asked. */
 bool wp_part_is_shared(const struct wp_page_status *status, const struct wp_page_part *part);
+/* Whether the person was only asked, and somebody on the same side who has not gone has the page too. */
+bool wp_part_has_stand_in(const struct wp_page_status *status, const struct wp_page_part *part);
 bool wp_side_is_open(const struct wp_page_status *status, enum wp_side side);
 /* The index of the text, or the count of texts if there is none. */
 uint32_t wp_text_index(const struct wp_page_status *status, uint32_t tag);
@@ -77,9 +96,10 @@ bool wp_take_is_optional(const struct wp_page_status *status);
 bool wp_opening_finishes(const struct wp_page_status *status, const struct wp_page_part *part);
 /* The oldest text of the side that the other side has yet to see, or NULL. */
 const struct wp_page_text *wp_text_unseen(const struct wp_page_status *status, enum wp_side side);
-/* The newest text that the other side had to see, or NULL. */
+/* The newest text that the other side had to see, or NULL. An answer that has crossed a question, or that
+ * belongs to an earlier heading, is not the last word. */
 const struct wp_page_text *wp_text_last(const struct wp_page_status *status);
-/* Somebody who has yet to open the text for it to be seen; NULL if somebody has, or nobody is left. */
+/* Somebody who has yet to open or answer a pending text; NULL if nobody is left. */
 const struct wp_page_part *wp_text_awaited(const struct wp_page_status *status, uint32_t index);
 /* Whether the text counts as seen by what the parts have opened. */
 bool wp_text_is_opened(const struct wp_page_status *status, uint32_t index);
@@ -113,10 +133,12 @@ bool wp_forward_joins_sides(const struct wp_page_status *status, const struct wp
 enum wp_side wp_forward_side(const struct wp_page_status *status, const struct wp_page_act *act);
 /* Whether the text has forwarded the page to the part, so that its recall undoes that forward. */
 bool wp_forward_is_undone_by(const struct wp_page_part *reader, const struct wp_page_text *text);
+/* A correction cannot be recalled, and neither can a forward whose reader has forwarded the page in turn. */
+bool wp_text_can_be_recalled(const struct wp_page_status *status, uint32_t index);
 /* A forward that nobody has in time and that concerns the part, or NULL. */
 const struct wp_page_part *wp_forward_late_for(
     const struct wp_page_status *status, const struct wp_page_part *part);
-/* The oldest Urgent text that is not seen in time and that concerns the part, or NULL. */
+/* The oldest text that is pending after its deadline and that concerns the part, or NULL. */
 const struct wp_page_text *wp_text_late_for(
     const struct wp_page_status *status, const struct wp_page_part *part);
 /* Whether the part's alerts mean "call now". Any other alert only asks the person to choose somebody. */

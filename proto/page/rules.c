@@ -47,8 +47,15 @@
  *   leaver's would have: the Take of a hand-over promises no Done. Such a taker's part keeps `is_hand_over`.
  *   Any other forward to an answerer asks for a new answer.
  *
- * Invariants: a part with a forwarder is ASKED. A text that is seen stays seen. A repeated Take or Can't
- * changes no part. Once anybody was asked, work that is owed has an open answerer, or has been declined. */
+ * A page keeps the rules of the feature level at which it began. Level 7 has these besides:
+ *
+ * - A correction replaces the heading (correction.c). What was written under the old one is no answer.
+ * - A text that has crossed another one (judge.c) does not answer that text.
+ * - An asker's Urgent text keeps its deadline until an answer or a Take follows. The recall of an opened
+ *   answer has to be seen like an Urgent text.
+ * - The last member's Hide is a Can't, and a group's page is a team's page.
+ *
+ * invariants.c states what holds after every act. */
 #include <string.h>
 #include <sys/param.h>
 
@@ -56,6 +63,8 @@
 #include "base/bug.h"
 #include "proto/address.h"
 #include "proto/group_id.h"
+#include "proto/page/correction.h"
+#include "proto/page/invariants.h"
 #include "proto/page/query.h"
 
 /* A cover that is a large team leaves room for the people who act. */
@@ -126,6 +135,7 @@ static void page_end(const struct change *change)
     side_end(change, WP_SIDE_ANSWERER);
     for (uint32_t i = 0; i < status->text_count; i++) {
         status->texts[i].is_seen = true;
+        status->texts[i].awaits_answer = false;
     }
     status->is_ended = status->was_ended = true;
     status->finished_at = status->number;
@@ -480,6 +490,40 @@ static void writer_rejoin(const struct change *change)
     }
 }
 
+/* Ends the deadlines of the askers' Urgent texts that have their bit in `answered`. */
+static void questions_answer(struct wp_page_status *status, uint64_t answered)
+{
+    for (uint32_t i = 0; i < status->text_count; i++) {
+        status->texts[i].awaits_answer = status->texts[i].awaits_answer && !(answered >> i & 1);
+    }
+}
+
+static void answer_note(const struct change *change, struct wp_page_text *text)
+{
+    struct wp_page_status *status = change->status;
+    text->is_answer = change->actor->state <= WP_PART_DONE;
+    status->has_answer = status->has_answer || wp_text_answers(text);
+    if (wp_text_answers(text)) {
+        questions_answer(status, text->crossed != 0 ? change->actor->seen : UINT64_MAX);
+    }
+    page_resume(status);
+    askers_reopen(change);
+}
+
+/* What somebody has finished under the old heading may be wrong, even while a colleague still has the page.
+ */
+static void heading_correct(const struct change *change)
+{
+    struct wp_page_status *status = change->status;
+    for (struct wp_page_part *part = status->parts; part < parts_end(status); part++) {
+        bool has_worked = part->has_taken || wp_part_has_written(status, part, true);
+        if (part->side == WP_SIDE_ANSWERER && part->state == WP_PART_DONE && has_worked) {
+            answerer_ask(change, part->name, status->number);
+        }
+    }
+    wp_correction_begin(status, change->act);
+}
+
 static void text_add(const struct change *change)
 {
     struct wp_page_status *status = change->status;
@@ -494,7 +538,13 @@ static void text_add(const struct change *change)
         .number = status->number,
         .side = writer->side,
         .manner = act->manner,
-        .is_seen = !wp_manner_asks(act->manner)};
+        .is_seen = !wp_manner_asks(act->manner),
+        .crossed = act->crossed,
+        .lost_race = act->lost_race,
+        .is_outdated = act->is_outdated};
+    if (act->kind == WP_ACT_FORWARD && wp_page_has_level_7(status)) {
+        text->reader = act->target;
+    }
     if (!wp_manner_asks(act->manner)) {
         return;
     }
@@ -508,10 +558,10 @@ static void text_add(const struct change *change)
     if (writer->side == WP_SIDE_ASKER) {
         ask_again(change);
     } else {
-        text->is_answer = writer->state <= WP_PART_DONE;
-        status->has_answer = status->has_answer || text->is_answer;
-        page_resume(status);
-        askers_reopen(change);
+        answer_note(change, text);
+    }
+    if (act->manner == WP_MANNER_CORRECTION) {
+        heading_correct(change);
     }
     for (struct wp_page_part *part = status->parts; part < parts_end(status); part++) {
         part->is_hidden = part->is_hidden && !wp_part_is_open(part) && part != writer;
@@ -519,6 +569,7 @@ static void text_add(const struct change *change)
     }
     if (act->manner == WP_MANNER_URGENT && act->deadline_s > 0) {
         text->due_ms = act->time_ms + act->deadline_s * UINT64_C(1000);
+        text->awaits_answer = writer->side == WP_SIDE_ASKER && wp_page_has_level_7(status);
     }
 }
 
@@ -530,6 +581,7 @@ static void part_take(const struct change *change)
     taker->has_taken = true;
     if (taker->side == WP_SIDE_ANSWERER) {
         status->was_taken = true;
+        questions_answer(status, UINT64_MAX);
         page_resume(status);
     }
 }
@@ -553,6 +605,18 @@ static void take_apply(const struct change *change)
     taker->is_hand_over = taker->is_hand_over && inherits_no_take;
 }
 
+/* Members who have hidden the page will not answer it either. */
+static void team_decline(const struct change *change, struct wp_page_part *team)
+{
+    struct wp_page_status *status = change->status;
+    for (struct wp_page_part *part = status->parts; part < parts_end(status); part++) {
+        if (wp_page_has_level_7(status) && part->is_hidden && wp_part_is_shared(status, part)) {
+            state_set(change, part, WP_PART_DECLINED);
+        }
+    }
+    state_set(change, team, WP_PART_DECLINED);
+}
+
 static void decline_apply(const struct change *change)
 {
     struct wp_page_status *status = change->status;
@@ -567,14 +631,18 @@ static void decline_apply(const struct change *change)
     if (team && team->state == WP_PART_ASKED) {
         team->has_opened = false; /* The decliner may have been the only member to open it. */
         if (change->act->is_last) {
-            state_set(change, team, WP_PART_DECLINED);
+            team_decline(change, team);
         }
     }
-    status->has_answer = status->has_answer && wp_side_is_open(status, WP_SIDE_ANSWERER);
+    if (!wp_side_is_open(status, WP_SIDE_ANSWERER)) {
+        status->has_answer = false;
+        questions_answer(status, UINT64_MAX); /* The askers are told to ask somebody else. */
+    }
 }
 
 static void texts_review(struct wp_page_status *status)
 {
+    wp_correction_review(status);
     bool lacks_asker = !needs_asker(status) && !wp_side_is_open(status, WP_SIDE_ASKER);
     for (uint32_t i = 0; i < status->text_count; i++) {
         struct wp_page_text *text = &status->texts[i];
@@ -647,6 +715,10 @@ static void thank_apply(const struct change *change)
 
 static void hide_apply(const struct change *change)
 {
+    if (change->act->is_last && wp_part_is_shared(change->status, change->actor)) {
+        decline_apply(change);
+        return;
+    }
     change->actor->is_hidden = true;
 }
 
@@ -788,7 +860,7 @@ static bool finish_is_void(const struct wp_page_status *status, const struct wp_
     }
     for (uint32_t i = status->text_count; i-- > 0;) {
         const struct wp_page_text *text = &status->texts[i];
-        if (text->is_answer && !text->is_recalled) {
+        if (wp_text_answers(text)) {
             return false;
         }
         if (text->is_answer && text->number == status->finished_at && strcmp(text->writer, part->name) == 0) {
@@ -804,6 +876,20 @@ static void finish_undo(const struct change *change, const struct wp_page_text *
     if (finish_is_void(status, wp_part_find(status, answer->writer))) {
         answerer_ask(change, answer->writer, status->number);
         status->has_answer = false;
+    }
+}
+
+static void recall_await(const struct change *change, uint32_t index)
+{
+    struct wp_page_status *status = change->status;
+    struct wp_page_text *text = &status->texts[index];
+    for (struct wp_page_part *part = status->parts; part < parts_end(status); part++) {
+        part->seen &= ~(UINT64_C(1) << index);
+    }
+    text->is_seen = text->is_late = false;
+    text->due_ms = 0;
+    if (change->act->deadline_s > 0) {
+        text->due_ms = change->act->time_ms + change->act->deadline_s * UINT64_C(1000);
     }
 }
 
@@ -825,13 +911,16 @@ static void askers_warn(const struct change *change, uint32_t index)
         part->owes_thanks = part->owes_thanks || part->side == WP_SIDE_ASKER;
     }
     status->changed_ms = change->act->time_ms;
+    if (wp_page_has_level_7(status)) {
+        recall_await(change, index);
+    }
 }
 
 /* Without any other answer, the page is unanswered again. */
 static void answer_undo(struct wp_page_status *status)
 {
     for (uint32_t i = 0; i < status->text_count; i++) {
-        if (status->texts[i].is_answer && !status->texts[i].is_recalled) {
+        if (wp_text_answers(&status->texts[i])) {
             return;
         }
     }
@@ -864,11 +953,12 @@ static void recall_apply(const struct change *change)
 {
     struct wp_page_status *status = change->status;
     uint32_t index = wp_text_index(status, change->act->tag);
-    if (index == status->text_count || status->texts[index].is_recalled) {
+    if (index == status->text_count || !wp_text_can_be_recalled(status, index)) {
         return;
     }
     struct wp_page_text *text = &status->texts[index];
     text->is_recalled = text->is_seen = true;
+    text->awaits_answer = false;
     if (text->is_answer) {
         finish_undo(change, text);
         answer_undo(status);
@@ -904,7 +994,7 @@ static uint64_t forward_due_ms(const struct wp_page_part *part)
 
 static uint64_t text_due_ms(const struct wp_page_text *text)
 {
-    if (text->due_ms == 0 || text->is_seen || text->is_late) {
+    if (text->due_ms == 0 || !wp_text_is_pending(text) || text->is_late) {
         return UINT64_MAX;
     }
     return text->due_ms;
@@ -957,6 +1047,12 @@ static struct wp_page_part *actor_get(struct wp_page_status *status, const char 
 {
     struct wp_page_part *part = part_get(status, person);
     const struct wp_page_part *team = wp_part_of_team(status);
+    if (!part && wp_page_has_level_7(status)) {
+        part = wp_part_spare(status);
+        if (part) {
+            *part = (struct wp_page_part){.name = person};
+        }
+    }
     if (part && part->side == WP_SIDE_READER) {
         part->side = WP_SIDE_ANSWERER;
         part->state = WP_PART_RELIEVED;
@@ -985,6 +1081,23 @@ static void alerts_review(struct wp_page_status *status)
         }
         part->alerts = alerts;
     }
+}
+
+/* Each pass needs the result of the ones before it:
+ *
+ * 1. Forwards lapse first, because that changes who has an open part.
+ * 2. Those parts decide which texts are seen, and an unseen text is work that is owed.
+ * 3. Owed work finds an answerer. That can make the page unanswered, so the askers come after.
+ * 4. Somebody whose part has just opened may have seen a text already, so the texts are reviewed again.
+ * 5. Alerts only report the result. */
+static void status_review(const struct change *change)
+{
+    forwards_lapse(change);
+    texts_review(change->status);
+    answerers_review(change);
+    askers_review(change);
+    texts_review(change->status);
+    alerts_review(change->status);
 }
 
 void wp_page_status_apply(struct wp_page_status *status, const struct wp_page_act *act)
@@ -1018,6 +1131,7 @@ void wp_page_status_apply(struct wp_page_status *status, const struct wp_page_ac
         status->is_touched = true;
         status->changed_ms = act->time_ms;
     }
+    const struct wp_page_invariants before = wp_page_invariants_note(status, act);
     bool was_settled = wp_page_status_is_settled(status);
     status->number++;
     if (act->kind < WP_ACT_LEAVE) {
@@ -1036,15 +1150,14 @@ void wp_page_status_apply(struct wp_page_status *status, const struct wp_page_ac
     if (rules[act->kind]) {
         rules[act->kind](&change);
     }
-    forwards_lapse(&change);
-    texts_review(status);
-    answerers_review(&change);
-    askers_review(&change);
-    texts_review(status);
-    alerts_review(status);
+    if (act->is_outdated && change.actor) {
+        wp_correction_miss(status, change.actor, act);
+    }
+    status_review(&change);
     if (!was_settled && wp_page_status_is_settled(status)) {
         status->changed_ms = act->time_ms;
     }
+    wp_page_invariants_assert(status, act, &before);
 }
 
 void wp_page_status_begin(struct wp_page_status *status, uint64_t time_ms, uint32_t deadline_s)
@@ -1062,8 +1175,9 @@ void wp_page_status_begin(struct wp_page_status *status, uint64_t time_ms, uint3
         *part_get(status, status->address) = (struct wp_page_part){
             .name = status->address, .time_ms = time_ms, .side = WP_SIDE_ANSWERER, .state = WP_PART_ASKED};
     }
-    bool is_group = address.kind == WP_ADDRESS_TEAM && wp_group_id_valid(address.name);
-    if (status->lane == WP__LANE__URGENT && !status->from_system && !is_group && deadline_s > 0) {
+    bool is_exempt =
+        !wp_page_has_level_7(status) && address.kind == WP_ADDRESS_TEAM && wp_group_id_valid(address.name);
+    if (status->lane == WP__LANE__URGENT && !status->from_system && !is_exempt && deadline_s > 0) {
         status->due_ms = time_ms + deadline_s * UINT64_C(1000);
     }
     status->changed_ms = time_ms;

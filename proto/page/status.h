@@ -41,7 +41,7 @@ enum wp_act_kind {
     WP_ACT_THANK,
     WP_ACT_FORWARD,
     WP_ACT_HIDE,
-    WP_ACT_LEAVE, /* The page goes on without a home. No later act changes the status. */
+    WP_ACT_LEAVE, /* The home no longer tracks the page. No later act changes the status. */
 
     /* What the cluster knows. */
     WP_ACT_ASK,     /* The turn of `person` has come, as the addressee or as a cover. */
@@ -57,10 +57,11 @@ enum wp_act_kind {
 
 enum wp_manner {
     WP_MANNER_NO_TEXT,
-    WP_MANNER_NORMAL, /* It sounds like its page, and the other side has to see it. */
-    WP_MANNER_QUIET,  /* It rings nobody, reopens nothing, and nobody has to see it. */
-    WP_MANNER_URGENT, /* As NORMAL, but it sounds urgent and has a deadline. */
-    WP_MANNER_NOTE,   /* As QUIET, but it rings whoever has an open part. */
+    WP_MANNER_NORMAL,     /* It sounds like its page, and the other side has to see it. */
+    WP_MANNER_QUIET,      /* It rings nobody, reopens nothing, and nobody has to see it. */
+    WP_MANNER_URGENT,     /* As NORMAL, but it sounds urgent and has a deadline. */
+    WP_MANNER_NOTE,       /* As QUIET, but it rings whoever has an open part. */
+    WP_MANNER_CORRECTION, /* From level 7: the sender's text replaces the heading (correction.h). */
     WP_MANNERS
 };
 
@@ -86,8 +87,11 @@ struct wp_page_act {
     enum wp_manner manner;
     enum wp_passing passing;
     bool is_hand_over; /* The forward is part of a change of shift. */
-    bool is_last;      /* With this DECLINE, every member of the addressed team has declined. */
+    bool is_last;      /* With this DECLINE or HIDE, no member of the addressed team is left to answer. */
     bool is_desk;      /* This ASK is a STAT's turn at the fallback or the last resort. */
+    /* These three are as in wp_page_text. An act without a text can be outdated too. */
+    bool is_outdated, lost_race;
+    uint8_t crossed;
     const char *person;
     /* The reader of a forward. For any other act with a text, the present holder of the page's role, or NULL.
      * For the RECALL of a forward, its reader if they have been asked again since. */
@@ -95,7 +99,7 @@ struct wp_page_act {
     uint64_t seen; /* A bit for each text that the person has opened, by its index. */
     uint64_t time_ms;
     uint32_t tag;        /* Of its text. */
-    uint32_t deadline_s; /* For a forward or an Urgent text; 0: none. See wp_act_deadline_s. */
+    uint32_t deadline_s; /* For whatever the act makes due; 0: none. See wp_act_deadline_s. */
 };
 
 struct wp_page_part {
@@ -122,6 +126,7 @@ struct wp_page_part {
     bool asks_too;    /* An asker has passed their own part to this answerer, who had the page already. */
     bool is_desk;     /* The person has a STAT for the fallback or last resort, which finds somebody else. */
     bool owes_thanks; /* An answerer has written since this asker last wrote or thanked. */
+    bool owes_correction; /* The person has acted on an earlier heading, and has to open the present one. */
 };
 
 struct wp_page_text {
@@ -134,6 +139,12 @@ struct wp_page_text {
     bool is_answer; /* Its writer was an answerer at the time. */
     bool is_seen;   /* Or nobody has to see it. */
     bool is_late, is_recalled;
+    /* From level 7. */
+    const char *reader; /* To whom the text forwards the page, or NULL. */
+    uint8_t crossed;    /* The text that its writer had not seen, as its index plus 1; or 0. */
+    bool lost_race;     /* A colleague had taken the page, and its writer did not know. */
+    bool is_outdated;   /* It belongs to a heading that has been corrected. */
+    bool awaits_answer; /* It is an asker's Urgent text, and no answer or Take has followed. */
 };
 
 struct wp_page_status {
@@ -146,6 +157,7 @@ struct wp_page_status {
     uint32_t text_count, text_capacity;
     uint32_t number;      /* Grows with each act that is applied. */
     uint32_t finished_at; /* The number at which an answerer last finished, or the page last ended; or 0. */
+    uint32_t level;       /* The feature level whose rules the page has for its whole life; 0: level 6. */
     Wp__Lane lane;
     bool from_system;
     bool climbs;     /* Rule 5 applies to the page. */
@@ -164,11 +176,35 @@ enum wp_act_verdict {
     WP_ACT_NO_ROOM,   /* The page has too many parts or texts. */
 };
 
+/* Why an act is void. The numbers are stored. */
+enum wp_void_reason {
+    WP_VOID_NONE,
+    WP_VOID_PART_ENDED,  /* Somebody else has taken over or ended the person's part since. */
+    WP_VOID_UNREAD_TEXT, /* The other side has written something that the person had not opened. */
+    WP_VOID_CORRECTED,   /* The person has finished a heading that has been corrected. */
+    WP_VOID_NOT_ASKED,   /* A Can't of somebody who is no longer asked. */
+    WP_VOID_NOT_ASKER,   /* A Thanks of somebody who does not wait for the answer. */
+    WP_VOID_BAD_TARGET,  /* The reader of a forward cannot have that part. */
+    WP_VOID_OWN_WORK,    /* A Hide of work that nobody shares. */
+    WP_VOID_REASONS
+};
+
+static inline bool wp_page_has_level_7(const struct wp_page_status *status)
+{
+    return status->level >= 7;
+}
+
 /* Gives the sender and an addressed team their parts. The caller has set `sender`, `address`, `lane`,
- * `from_system`, `climbs` and the arrays. `deadline_s` is the policy for urgent pages, or 0. */
+ * `level`, `from_system`, `climbs` and the arrays. `deadline_s` is the policy for urgent pages, or 0. */
 void wp_page_status_begin(struct wp_page_status *status, uint64_t time_ms, uint32_t deadline_s);
+/* Sets `crossed` and `lost_race`. `shown` has a bit for each text that the person's device has displayed. */
+void wp_act_crossing_find(
+    const struct wp_page_status *status, struct wp_page_act *act, uint64_t shown, uint32_t basis);
 /* Whether a person's act still applies. `basis` is the number of the status that the person had. */
 enum wp_act_verdict wp_page_status_judge(
+    const struct wp_page_status *status, const struct wp_page_act *act, uint32_t basis);
+/* Why wp_page_status_judge finds the act overtaken, or WP_VOID_NONE. */
+enum wp_void_reason wp_act_void_reason(
     const struct wp_page_status *status, const struct wp_page_act *act, uint32_t basis);
 /* What is to be applied in place of an overtaken act: its text, or for a forward only the opening. */
 struct wp_page_act wp_act_void(struct wp_page_act act);

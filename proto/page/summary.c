@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "proto/page/correction.h"
+
 static bool is_forwarding(const struct wp_page_status *status, const char *person)
 {
     for (uint32_t i = 0; i < status->part_count; i++) {
@@ -60,7 +62,29 @@ static void headline_set(
     summary->headline = headline;
     if (about) {
         summary->about = about->name;
+        summary->has_gone = headline == WP_HEADLINE_WAITING && about->has_gone;
     }
+}
+
+static const char *last_answerer(const struct wp_page_status *status)
+{
+    for (uint32_t i = status->text_count; status->has_answer && i-- > 0;) {
+        if (wp_text_answers(&status->texts[i])) {
+            return status->texts[i].writer;
+        }
+    }
+    return NULL;
+}
+
+static uint64_t takers_find(const struct wp_page_status *status)
+{
+    uint64_t takers = 0;
+    for (uint32_t i = 0; i < status->part_count; i++) {
+        if (status->parts[i].side == WP_SIDE_ANSWERER && status->parts[i].state == WP_PART_TAKEN) {
+            takers |= UINT64_C(1) << i;
+        }
+    }
+    return takers;
 }
 
 static bool alert_choose(const struct wp_page_status *status, struct wp_page_summary *summary)
@@ -70,6 +94,7 @@ static bool alert_choose(const struct wp_page_status *status, struct wp_page_sum
         headline_set(summary, WP_HEADLINE_DECLINED, answerer_find(status, WP_PART_DECLINED, NULL));
     } else if (own->alerts & WP_PAGE_ALERT_OVERDUE) {
         headline_set(summary, WP_HEADLINE_OVERDUE, answerer_find(status, WP_PART_ASKED, NULL));
+        summary->answerer = last_answerer(status);
     } else if (own->alerts & WP_PAGE_ALERT_NOT_TAKEN_OVER) {
         headline_set(summary, WP_HEADLINE_NOT_TAKEN_OVER, wp_forward_late_for(status, own));
     } else if (own->alerts & WP_PAGE_ALERT_GONE) {
@@ -120,6 +145,10 @@ static void headline_choose(const struct wp_page_status *status, struct wp_page_
     if (alert_choose(status, summary)) {
         return;
     }
+    if (summary->part->side == WP_SIDE_ASKER && wp_correction_awaited(status)) {
+        headline_set(summary, WP_HEADLINE_CORRECTION, wp_correction_awaited(status));
+        return;
+    }
     if (asked && wp_opening_finishes(status, asked) && summary->part->state == WP_PART_DONE &&
         wp_opening_finishes(status, summary->part)) {
         asked = NULL; /* Whoever has opened a system's page waits for no other reader. */
@@ -130,6 +159,7 @@ static void headline_choose(const struct wp_page_status *status, struct wp_page_
         forward_describe(status, pending, summary);
     } else if (taker) {
         headline_set(summary, WP_HEADLINE_TAKEN, taker);
+        summary->takers = takers_find(status);
     } else if (asked) {
         const struct wp_page_part *team = wp_part_of_team(status);
         if (team && team->state == WP_PART_ASKED) {
@@ -177,17 +207,6 @@ static void answerer_actions(const struct wp_page_status *status, struct wp_page
     summary->is_pressed = summary->can_finish && wp_page_status_is_pressed(status);
 }
 
-/* Whether an answerer has finished the page, and no asker has written or thanked since. */
-static bool is_just_finished(const struct wp_page_status *status)
-{
-    for (uint32_t i = status->text_count; i-- > 0 && status->texts[i].number > status->finished_at;) {
-        if (status->texts[i].side == WP_SIDE_ASKER) {
-            return false;
-        }
-    }
-    return status->finished_at != 0 && !status->is_ended;
-}
-
 static void asker_actions(const struct wp_page_status *status, struct wp_page_summary *summary)
 {
     const struct wp_page_part *own = summary->part;
@@ -196,10 +215,12 @@ static void asker_actions(const struct wp_page_status *status, struct wp_page_su
     summary->can_thank = wp_part_is_open(own) && (own->owes_thanks || status->was_taken);
     summary->can_hide = summary->is_open && !wp_part_is_open(own);
     summary->needs_person = wp_part_is_pending(own) || (wp_part_is_open(own) && own->owes_thanks);
-    /* The text that follows an answer or Done is usually a typed "Thanks". Any later one is not. */
-    bool may_thank = own->owes_thanks || is_just_finished(status);
-    bool is_unfinished = wp_side_owes(status, WP_SIDE_ANSWERER) && !status->is_ended;
-    if (status->lane != WP__LANE__ROUTINE && (is_unfinished || !may_thank)) {
+    if (status->lane == WP__LANE__ROUTINE) {
+        return;
+    }
+    /* Once somebody has responded, the next text may be "Thanks" or "BP now 70". Only its writer knows. */
+    summary->chooses_manner = status->was_taken || status->has_answer || status->is_ended;
+    if (!summary->chooses_manner) {
         summary->manner = WP_MANNER_URGENT;
     }
 }

@@ -11,6 +11,7 @@ enum wp_headline {
     WP_HEADLINE_ANSWERED,       /* By `about`. */
     WP_HEADLINE_DONE,           /* By `about`, if that is not NULL. */
     WP_HEADLINE_CLOSED,         /* The page has ended without an answer, or a last reply from `about`. */
+    WP_HEADLINE_CORRECTION,     /* `about` has not seen the correction. */
     WP_HEADLINE_OVERDUE,        /* Nobody has the page in time. */
     WP_HEADLINE_DECLINED,       /* By `about`, and nobody else is asked. */
     WP_HEADLINE_GONE,           /* `about` has gone, and has left work. */
@@ -22,11 +23,16 @@ struct wp_page_summary {
     const struct wp_page_part *part; /* The person's own, their team's, or a reader's. Never NULL. */
     enum wp_headline headline;
     const char *about;
-    const char *keeper; /* Who stays responsible until `about` has taken a forward, or NULL. */
-    /* The person's oldest text that is not seen yet, or an Urgent one of their side that is late; or NULL. */
+    uint64_t takers;      /* With WP_HEADLINE_TAKEN: a bit for the part of each taker, among them `about`. */
+    const char *answerer; /* With WP_HEADLINE_OVERDUE: who has answered without taking the page, or NULL. */
+    bool has_gone;        /* With WP_HEADLINE_WAITING: `about` has gone. That rings nobody. */
+    const char *keeper;   /* Who stays responsible until `about` has taken a forward, or NULL. */
+    /* The person's oldest text that is not seen yet, or one of their side that is late; or NULL. A late
+     * one that is seen lacks an answer. */
     const struct wp_page_text *unseen;
-    const char *unseen_by; /* With `unseen`: who has yet to open it, or NULL. */
+    const char *unseen_by; /* With `unseen`: who has yet to open or answer it, or NULL. */
     enum wp_manner manner; /* How the person's next text starts. */
+    bool chooses_manner;   /* The person has two equal ways to send it: as `manner`, or urgently. */
     bool is_open;          /* The page is on the person's list. */
     bool needs_person;     /* The next step is theirs. */
     bool is_finished;      /* The work is over, and so is the person's part. */

@@ -49,7 +49,7 @@ int wp_page_act_complete(
 {
     const Wp__RoleEntry *holder = wp_page_holder_find(page, world);
     act->time_ms = world->now_ms;
-    if (has_text(act)) {
+    if (has_text(act) || act->is_outdated) {
         act->deadline_s = wp_act_deadline_s(&page->status, act, world->deadline_s, world->urgent_deadline_s);
     }
     if (has_text(act) && act->kind != WP_ACT_FORWARD && holder) {

@@ -10,6 +10,7 @@
 #include "router/page/codec.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/error.h"
@@ -155,7 +156,8 @@ Wp__TraceHead wp_page_head_encode(const struct wp_page_head *head)
     stored.lane = head->lane;
     stored.time_ms = head->time_ms;
     stored.level_3_rules = head->rules == &wp_page_rules_level_3;
-    stored.level_6_rules = head->rules == &wp_page_rules_level_6;
+    stored.level_7_rules = head->rules == &wp_page_rules_level_7;
+    stored.level_6_rules = head->rules == &wp_page_rules_level_6 || stored.level_7_rules;
     stored.level_5_rules = head->rules == &wp_page_rules_level_5 || stored.level_6_rules;
     stored.level_4_rules = head->rules == &wp_page_rules_level_4 || stored.level_5_rules;
     stored.awaits_opening = head->awaits_opening;
@@ -225,6 +227,9 @@ bool wp_page_head_decode(const Wp__TraceHead *stored, struct wp_page_head *ret_h
             ret_head->climbs = stored->climbs && ret_head->warns_sender;
             ret_head->link_corrects = stored->link_corrects && ret_head->has_link_key;
         }
+        if (stored->level_6_rules && stored->level_7_rules) {
+            ret_head->rules = &wp_page_rules_level_7;
+        }
     }
     if (ret_head->has_link_key) {
         memcpy(ret_head->link_key, stored->link_key.data, WP_ALERT_SIZE);
@@ -259,6 +264,9 @@ static bool act_decode(const Wp__Step *stored, struct wp_step *step)
         (kind == WP_ACT_FORWARD && (!stored->device[0] || manner == WP_MANNER_NO_TEXT))) {
         return false;
     }
+    step->crossing.crossed = MIN(stored->crossed, WP_PAGE_TEXTS_MAX) & 0x7fU;
+    step->crossing.lost_race = stored->lost_race;
+    step->is_outdated = stored->is_outdated;
     step->act.kind = (enum wp_act_kind)kind;
     step->act.manner = (enum wp_manner)manner;
     step->act.passing = value >> PASSING_BIT & 3;
@@ -427,6 +435,9 @@ Wp__Step wp_step_encode(const struct wp_step *step)
         stored.round = step->inherits_alarm;
     } else if (step->kind == WP_STEP_ACT) {
         stored.seen = step->seen;
+        stored.crossed = step->crossing.crossed;
+        stored.is_outdated = step->is_outdated;
+        stored.lost_race = step->crossing.lost_race;
     }
     return stored;
 }

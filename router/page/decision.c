@@ -67,6 +67,9 @@ bool wp_page_can_be_decided(const struct wp_page *page)
     status->lane = page->head.lane;
     status->from_system = page->head.from_system;
     status->climbs = page->head.climbs;
+    if (page->head.rules->keeps_status) {
+        status->level = 7;
+    }
     WP_TRY(room_make(status, false));
     wp_page_status_begin(status, step->time_ms, step->start.deadline_s);
     page->timer.asked_ms = step->time_ms;
@@ -79,6 +82,7 @@ bool wp_page_can_be_decided(const struct wp_page *page)
 struct wp_step wp_page_act_step(const struct wp_page_act *act)
 {
     return (struct wp_step){WP_STEP_ACT, .name = act->person, .target = act->target, .seen = act->seen,
+        .is_outdated = act->is_outdated, .crossing = {act->crossed & 0x7fU, act->lost_race},
         .act = {.kind = act->kind,
             .manner = act->manner,
             .passing = act->passing,
@@ -94,6 +98,9 @@ struct wp_step wp_page_act_step(const struct wp_page_act *act)
         .passing = (enum wp_passing)step->act.passing,
         .is_hand_over = step->act.is_hand_over,
         .is_last = step->act.is_last,
+        .is_outdated = step->is_outdated,
+        .lost_race = step->crossing.lost_race,
+        .crossed = (uint8_t)MIN(step->crossing.crossed, page->status.text_count),
         .person = step->name,
         .seen = step->seen,
         .time_ms = step->time_ms,

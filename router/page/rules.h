@@ -66,6 +66,9 @@ struct wp_page_rules {
     bool skips_bare_notice;
     /* Below STAT, a notice replaces a person's page that a new device cannot read, and that is not resent. */
     bool announces_stale_copy;
+    /* The status has the rules of level 7, and decides the page for its whole life. An act that does not fit
+     * is refused. */
+    bool keeps_status;
     /* An overdue page counts for the alarm until this long after the start. */
     uint64_t alarm_ms;
 };
@@ -80,6 +83,8 @@ extern const struct wp_page_rules wp_page_rules_level_4;
 extern const struct wp_page_rules wp_page_rules_level_5;
 /* Release 0.6.0. */
 extern const struct wp_page_rules wp_page_rules_level_6;
+/* Release 0.7.0. */
+extern const struct wp_page_rules wp_page_rules_level_7;
 
 /* The rule set of a message that begins at this feature level. `is_page`: see state.h. */
 const struct wp_page_rules *wp_page_rules_choose(uint32_t level, bool is_page);

@@ -179,8 +179,13 @@ enum wp_forward_end {
 
 struct wp_step {
     enum wp_page_step_kind kind : WP_STEP_KIND_BITS;
-    uint8_t round;       /* 0 is the addressee's turn, and n is the nth cover's. */
-    bool inherits_alarm; /* A page that this page replaces is overdue. */
+    uint8_t round;           /* 0 is the addressee's turn, and n is the nth cover's. */
+    bool inherits_alarm : 1; /* A page that this page replaces is overdue. */
+    bool is_outdated : 1;    /* This and `crossing` belong to `act`. */
+    struct {
+        uint8_t crossed : 7;
+        bool lost_race : 1;
+    } crossing;
     union {
         struct {
             int error;

@@ -21,6 +21,7 @@ static const struct {
     [WP_HEADLINE_ANSWERED] = {WP_CODE_WAITING, "Answered by ", "", NULL},
     [WP_HEADLINE_DONE] = {WP_CODE_DONE, NULL, NULL, NULL},
     [WP_HEADLINE_CLOSED] = {WP_CODE_CLOSED, "Closed, no reply from ", "", NULL},
+    [WP_HEADLINE_CORRECTION] = {WP_CODE_WAITING, "", " has not seen the correction", NULL},
     [WP_HEADLINE_OVERDUE] = {WP_CODE_UNANSWERED, NULL, NULL, NULL},
     [WP_HEADLINE_DECLINED] = {WP_CODE_UNANSWERED, "", " can't take it: ask somebody else", "declined"},
     [WP_HEADLINE_GONE] = {WP_CODE_UNANSWERED, "", " has gone: choose somebody", "gone"},
