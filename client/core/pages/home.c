@@ -245,6 +245,11 @@ static void events_append(struct wp_core *core, Wp__HomeMessage *page, const str
     }
 }
 
+void wp_page_untrack(struct wp_core *, int64_t, Wp__HomeMessage *page)
+{
+    page->is_untracked = true;
+}
+
 void wp_home_leave(struct wp_core *core, int64_t key, Wp__HomeMessage *page, bool tells_home)
 {
     struct wp_page_status_buffer buffer;

@@ -13,6 +13,9 @@ bool wp_home_status_merge(
 /* The same for the stored page `key`, which is saved. */
 void wp_home_status_take(struct wp_core *core, int64_t key, Wp__PageStatus *status);
 
+/* The cluster no longer has the page, which keeps its last status. The caller saves the page. */
+void wp_page_untrack(struct wp_core *core, int64_t key, Wp__HomeMessage *page);
+
 /* From now on the page has only its log of events, which begins with what the status said. Its queued acts
  * become letters (requests/act_fallback.h). With `tells_home`, the home is asked to publish no more. The
  * caller saves the page. */

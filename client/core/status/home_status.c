@@ -11,8 +11,9 @@
 
 bool wp_page_has_home(const Wp__HomeMessage *page)
 {
-    return wp_message_is_page(page) && !page->is_homeless && !page->recall && !wp_stat_of(page)->withdrawn &&
-           strcmp(page->from, WP_SERVICE_NAME) != 0 && !(page->mine && page->sealing == WP__SEALING__PLAIN);
+    return wp_message_is_page(page) && !page->is_homeless && !page->is_untracked && !page->recall &&
+           !wp_stat_of(page)->withdrawn && strcmp(page->from, WP_SERVICE_NAME) != 0 &&
+           !(page->mine && page->sealing == WP__SEALING__PLAIN);
 }
 
 bool wp_page_awaits_home(const Wp__HomeMessage *page)

@@ -6,7 +6,13 @@
 #include "client/core/status/work.h"
 #include "proto/page/codec.h"
 
-/* Whether this device sends acts for the page, and not letters. */
+/* Whether the cluster no longer has the page. It keeps its last status, and Done and Hide are local. */
+static inline bool wp_page_is_untracked(const Wp__HomeMessage *page)
+{
+    return page->is_untracked;
+}
+
+/* Whether this device sends acts for the page. */
 bool wp_page_has_home(const Wp__HomeMessage *page);
 /* Whether the page's first queued act is to go to its home. Only the home knows whether a forward came before
  * the page's withdrawal. */
