@@ -225,6 +225,15 @@ void sim_post_correct(struct sim_post *page, struct sim_post *correction)
     named_extend();
 }
 
+void sim_response_note(const struct sim_post *page, uint32_t person)
+{
+    for (struct sim_post *post = posts; post < posts + post_count; post++) {
+        if (post->page == page) {
+            post->responders |= post->openers & person;
+        }
+    }
+}
+
 struct sim_post *sim_post_next(const struct sim_post *post)
 {
     size_t index = post ? (size_t)(post - posts) + 1 : 0;

@@ -8,7 +8,8 @@
 
 #include "proto/uuid.h"
 
-/* Something that a person or a system has written. */
+/* Something that a person or a system has written. A SIM_POST_HEADING is a correction that stays on its page.
+ */
 struct sim_post {
     char label[32]; /* Its name in the story, or empty. */
     char id[WP_UUID_TEXT_SIZE];
@@ -16,12 +17,14 @@ struct sim_post {
     char writer[16];
     char to[64]; /* "@omar", "#icu" or "%cardio"; for a forward its reader, and for a reply empty. */
     char lane[8];
-    enum { SIM_POST_FIRST, SIM_POST_REPLY, SIM_POST_FORWARD } kind;
+    enum { SIM_POST_FIRST, SIM_POST_REPLY, SIM_POST_FORWARD, SIM_POST_HEADING } kind;
     struct sim_post *page; /* What it replies to or forwards. A first post names itself. */
     uint64_t written_us;
-    uint32_t openers;   /* Who has opened it. */
-    uint32_t receivers; /* On whose phones it has been. */
-    uint64_t follows;   /* A bit for each earlier post of its page, by age, that its writer had opened. */
+    uint32_t openers;        /* Who has opened it. */
+    uint32_t recall_openers; /* Who has opened it as withdrawn. */
+    uint32_t responders;     /* Who has opened it, and then answered, taken or finished its page. */
+    uint32_t receivers;      /* On whose phones it has been. */
+    uint64_t follows; /* A bit for each earlier post of its page, by age, that its writer had opened. */
     uint32_t former_readers; /* Who had lost its page, through a withdrawn forward, when it was written. */
     bool is_linked;          /* Its writer's phone has reported that the cluster has it. */
     bool is_withdrawn;
@@ -64,6 +67,8 @@ uint32_t sim_person_bit(const char *name);
 struct sim_post *sim_post_add(const struct sim_post *post);
 void sim_post_withdraw(struct sim_post *post);
 void sim_post_correct(struct sim_post *page, struct sim_post *correction);
+/* The person answers, takes or finishes the page. */
+void sim_response_note(const struct sim_post *page, uint32_t person);
 /* Iterates in the order of writing; begin with NULL. */
 struct sim_post *sim_post_next(const struct sim_post *post);
 /* These return NULL if there is none. */

@@ -207,13 +207,30 @@ static void deadline_judge(const struct sim_views *views)
     }
 }
 
-/* Whether the person has yet to open a text of at least this weight. A phone that loses power can forget an
- * opening, and then shows the text as unread again. */
-static bool has_unopened_text(const struct sim_views *views, uint32_t person, unsigned weight)
+/* Whether the post can be what the person is said not to have seen. With `is_late`, it must have a deadline.
+ */
+static bool is_owed(const struct sim_views *views, const struct sim_post *post, uint32_t person, bool is_late)
+{
+    /* A phone that loses power can forget an opening, and then shows the text as unread again. */
+    bool is_new = wp_json_is(sim_views_post(views, person, post), "state", "new");
+    bool is_unopened = is_new || !(post->openers & person);
+    if (post->kind == SIM_POST_HEADING) {
+        return is_unopened;
+    }
+    if (post->is_withdrawn && post->openers && post->weight != SIM_TEXT_ASIDE && !post->is_askers) {
+        return is_new || !(post->recall_openers & person);
+    }
+    if (post->weight == SIM_TEXT_URGENT) {
+        return is_unopened || (post->is_askers && !(post->responders & person));
+    }
+    return is_unopened && post->weight == SIM_TEXT_NORMAL && !is_late;
+}
+
+static bool owes_text(const struct sim_views *views, uint32_t person, bool is_late)
 {
     for (const struct sim_post *post = views->page; post; post = sim_post_next(post)) {
-        if (post->page == views->page && post->weight >= weight && sim_person_bit(post->writer) != person &&
-            (!(post->openers & person) || wp_json_is(sim_views_post(views, person, post), "state", "new"))) {
+        if (post->page == views->page && sim_person_bit(post->writer) != person &&
+            is_owed(views, post, person, is_late)) {
             return true;
         }
     }
@@ -229,8 +246,7 @@ static void warning_judge(const struct sim_views *views, const struct sim_phone 
     bool is_true = true;
     if (reader && are_steady(views, reader)) {
         sim_count(&warned);
-        is_true = has_unopened_text(
-            views, reader, wp_json_true(not_seen, "late") ? SIM_TEXT_URGENT : SIM_TEXT_NORMAL);
+        is_true = owes_text(views, reader, wp_json_true(not_seen, "late"));
         if (!is_true && sim_post_is_to_group(page)) {
             sim_verdict_hazard(&opened_early, page);
             is_true = true;

@@ -79,6 +79,9 @@ static void messages_read(struct sim_phone *phone, const json_t *messages)
         if (post) {
             post->openers |= sim_person_bit(phone->user);
         }
+        if (post && sim_status_is(message, "withdrawn")) {
+            post->recall_openers |= sim_person_bit(phone->user);
+        }
         if (wp_json_is(message, "state", "new") || wp_json_true(message, "new")) {
             sim_phone_ask(phone, "read", "{s:s, s:[I]}", "chat", wp_json_text(message, "chat"), "keys",
                 wp_json_number(message, "key"));
@@ -187,6 +190,7 @@ static void button_record(struct sim_post *page, uint32_t person, const char *ac
     page->actors |= person;
     if (finishes || strcmp(action, "take") == 0) {
         page->takers |= person & ~sim_person_bit(page->writer);
+        sim_response_note(page, person);
     }
     if (finishes || strcmp(action, "hide") == 0 || strcmp(action, "thank") == 0) {
         page->finishers |= person;
@@ -259,6 +263,9 @@ static void page_reply(const struct sim_step *step)
         } else if (sim_work_is(json_object_get(found, "page"), "starts_urgent")) {
             draft.weight = SIM_TEXT_URGENT;
         }
+        if (!draft.is_askers && draft.weight != SIM_TEXT_ASIDE) {
+            sim_response_note(draft.page, sim_person_bit(step->phone->user));
+        }
         post_write(step, draft, "send", json_pack("{s:I, s:s}", "page", key_of(found), "manner", manner));
     }
     page_close(step, found);
@@ -317,7 +324,11 @@ static void page_correct(const struct sim_step *step)
     field_copy(draft.lane, sizeof draft.lane, step->post->lane);
     draft.named = step->post->named;
     json_t *found = page_open(step);
-    if (found) {
+    if (sim_work_is(json_object_get(found, "page"), "corrects_in_place")) {
+        draft = text_draft(step, found);
+        draft.kind = SIM_POST_HEADING;
+        post_write(step, draft, "correct", json_pack("{s:I}", "key", key_of(found)));
+    } else if (found) {
         sim_post_correct(
             step->post, post_write(step, draft, "correct", json_pack("{s:I}", "key", key_of(found))));
         sim_transcript_about(sim_post_origin(step->post));

@@ -191,8 +191,8 @@ static void word_append(char line[LINE_SIZE], const char *word)
 
 static void row_describe(const struct wp_page_status *status, const char *person, char line[LINE_SIZE])
 {
-    static const char *const headlines[] = {
-        "waiting", "taken", "answered", "done", "closed", "overdue", "declined", "gone", "not-taken-over"};
+    static const char *const headlines[] = {"waiting", "taken", "answered", "done", "closed", "correction",
+        "overdue", "declined", "gone", "not-taken-over"};
     static const char *const alerts[] = {"!overdue", "!declined", "!unseen", "!gone", "!not-taken-over"};
     const struct wp_page_summary summary = wp_page_summary_get(status, person);
     word_append(line, person);
