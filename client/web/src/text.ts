@@ -102,11 +102,13 @@ export const isConcealed = (message: Message): boolean => isOutdated(message) &&
 /** No word is cut, because that could turn "100 mg" into "10…". */
 export const shortened = (text: string, most: number): string => `${text.slice(0, most + 1).replace(/\s+\S*$/, "")} …`;
 
+/** As much of a text as a preview shows. */
+export const excerpt = (text: string): string => visible(text.length > PREVIEW_MAX ? shortened(text, PREVIEW_MAX) : text);
+
 export function preview(message: Message): string {
   if (message.state === "unreadable") return "This message could not be decrypted";
   if (isConcealed(message)) return "Outdated text";
-  const whole = `${isOutdated(message) ? "Outdated: " : ""}${textOf(message)}`;
-  const text = visible(whole.length > PREVIEW_MAX ? shortened(whole, PREVIEW_MAX) : whole);
+  const text = excerpt(`${isOutdated(message) ? "Outdated: " : ""}${textOf(message)}`);
   return message.photo ? `Photo${text && ": "}${text}` : text;
 }
 

@@ -6,6 +6,7 @@ import { userChat } from "../address";
 import { CallPeer } from "../call/Call";
 import type { Message } from "../device/api";
 import { clock, LANES, personName, senderName } from "../text";
+import { Crossed, EarlierHeading } from "./Context";
 import { isBareForward, isQuotable, labelsOf, noticeSender } from "./message";
 import { Photo } from "./Photo";
 import { Quotation } from "./Quotation";
@@ -16,8 +17,8 @@ import { Caution, Status } from "./Status";
 import { useSwipe } from "./swipe";
 import { Text } from "./Text";
 
-/** Opens a dialog about a message, quotes it, or shows the message that it quotes. */
-export type Act = (action: "details" | "forward" | "reply" | "quoted", message: Message) => void;
+/** Opens a dialog about a message, quotes it, shows the message that it quotes, or sends it as a new page. */
+export type Act = (action: "details" | "forward" | "reply" | "quoted" | "continue", message: Message) => void;
 
 interface Props {
   message: Message;
@@ -29,16 +30,28 @@ interface Props {
   /** The screen has a text field. */
   writable: boolean;
   urgent: boolean;
+  /** It is a correction that a later one has replaced. */
+  replaced: boolean;
   act: Act;
 }
 
-export function Bubble({ message, found, follows, namesake, writable, urgent, act }: Props): VNode {
-  const { mine, recalled, forwarded_to } = message;
+export function Bubble({ message, found, follows, namesake, writable, urgent, replaced, act }: Props): VNode {
+  const { mine, recalled, forwarded_to, correction } = message;
+  const heading = correction ? undefined : message.heading;
   const item = useRef<HTMLLIElement>(null);
   usePreviewed(item, message);
   useSwipe(item, () => act("reply", message), writable && isQuotable(message));
   const named = !mine && !follows && (message.page_key !== undefined || message.chat !== userChat(message.from));
-  const classes = ["message", mine ? "mine" : "theirs", found && "found", follows && "follows", recalled && "recalled"];
+  const classes = [
+    "message",
+    mine ? "mine" : "theirs",
+    found && "found",
+    follows && "follows",
+    recalled && "recalled",
+    correction && "heading",
+    replaced && "replaced",
+    heading && "under",
+  ];
   const forwarding = forwarded_to && `Forwarded to ${forwarded_to.map(personName).join(", ")}`;
   const caller = noticeSender(message);
   function onTap(event: Event): void {
@@ -52,9 +65,11 @@ export function Bubble({ message, found, follows, namesake, writable, urgent, ac
         <bdi class={named ? "sender" : "reader-only"}>{mine ? "You" : senderName(message)}</bdi>
         {named && namesake && <SenderIdentity user={message.from} />}
         {forwarding && !isBareForward(message) && <p class="detail">{forwarding}</p>}
+        <EarlierHeading heading={heading} />
         {message.quote && !recalled && <Quotation quote={message.quote} onShow={() => act("quoted", message)} />}
         {message.photo && <Photo message={message} size={message.photo} />}
-        {urgent && <span class="tag urgent">{LANES.urgent}</span>}
+        {correction && <span class="tag">{replaced ? "Earlier correction" : "Corrected to"}</span>}
+        {urgent && !correction && <span class="tag urgent">{LANES.urgent}</span>}
         <div class="body">
           <Text message={message} found={found} />
           <button type="button" class="meta" title="Details and actions" aria-haspopup="dialog" onClick={() => act("details", message)}>
@@ -63,12 +78,18 @@ export function Bubble({ message, found, follows, namesake, writable, urgent, ac
             <Status of={message} />
           </button>
         </div>
+        <Crossed of={message} />
         <Reactions of={message} />
       </div>
       {mine && message.status?.failed && (
         <p class="reader-only" role="alert">
           {message.status.text}
         </p>
+      )}
+      {message.can_continue && (
+        <button type="button" class="button primary" onClick={() => act("continue", message)}>
+          Send as a new page
+        </button>
       )}
       {caller && <CallPeer peer={caller} />}
     </li>

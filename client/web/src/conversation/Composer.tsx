@@ -2,7 +2,6 @@
 import type { ComponentChildren, VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 
-import { isRole } from "../address";
 import type { Lane, Message } from "../device/api";
 import { ask } from "../session";
 import { count, LANES, type Phrase } from "../text";
@@ -10,7 +9,6 @@ import { Problem } from "../ui/action";
 import { hasKeyboard, useFocus } from "../ui/focus";
 import { Icon, IconButton } from "../ui/Icon";
 import { Named } from "../ui/Named";
-import { fitOnPage } from "./album";
 import { attach, useDroppedFiles } from "./attachments";
 import { afterFailure, type Destination, type Draft, EMPTY, isEmpty, isWorthKeeping, QUICK_REPLIES } from "./compose";
 import { changeDraft, draftOf, releaseDraft, type Slot, useDraft } from "./drafts";
@@ -76,8 +74,8 @@ interface Props {
   toggle?: ComponentChildren;
   /** Buttons that take the place of Send. */
   ways?: (send: Send) => VNode;
-  /** None of `ways` is the plain one that Enter stands for. */
-  mustChoose?: boolean;
+  /** What Enter asks, if none of `ways` is the plain one. */
+  question?: string;
   /** Not called once the user has left the screen. */
   onSent?: (message: Message) => void;
   /** Further lines above the field. */
@@ -86,7 +84,7 @@ interface Props {
 
 export function Composer(props: Props): VNode {
   const { slot, destination, audience, placeholder, focused, quickReplies, appendix = "", messages } = props;
-  const { toggle, ways, mustChoose, onSent, children } = props;
+  const { toggle, ways, question, onSent, children } = props;
   const draft = useDraft(slot, (whole) => whole);
   const change = (members: Partial<Draft>): void => changeDraft(slot, members);
   const [options, setOptions] = useState(false);
@@ -118,10 +116,6 @@ export function Composer(props: Props): VNode {
     if ((isEmpty(written) && !written.urgent) || written.scaling) return;
     if (new TextEncoder().encode(text + appendix).length > TEXT_BYTES_MAX)
       return change({ problem: "This message is too long. Send it in parts." });
-    const startsPage =
-      !destination.page && (lane !== "routine" || destination.as_page === true || (typeof slot === "string" && isRole(slot)));
-    if ((startsPage || destination.page) && !fitOnPage(pictures.slice(Number(startsPage))))
-      return change({ problem: "Not sent. A page has no room for so many photos. Remove some." });
     change(EMPTY);
     releaseDraft(slot);
     setOptions(false);
@@ -149,8 +143,8 @@ export function Composer(props: Props): VNode {
   function onKeyDown(event: KeyboardEvent): void {
     if (event.key !== "Enter" || event.shiftKey || !hasKeyboard()) return;
     event.preventDefault();
-    if (!mustChoose) send();
-    else if (!isEmpty(draft)) change({ problem: "Choose below whether you take this page." });
+    if (!question) send();
+    else if (!isEmpty(draft)) change({ problem: question });
   }
 
   function laneToggle(lane: Lane): VNode {

@@ -6,10 +6,10 @@ import { textOf, visible } from "../text";
 import { Problem, useAction } from "../ui/action";
 import { Icon } from "../ui/Icon";
 
-/** A text that was taken back or corrected is not offered, because the copy would not say so. */
+/** A text that was taken back or corrected, or belongs to an earlier heading, is not offered, because the copy would not say so. */
 export function Copy({ message, onDone }: { message: Message; onDone: () => void }): VNode | null {
   const action = useAction();
-  if (!message.text || (message.recalled ?? message.withdrawn)) return null;
+  if (!message.text || (message.recalled ?? message.withdrawn ?? message.heading)) return null;
   const copy = (): Promise<void> => navigator.clipboard.writeText(visible(textOf(message))).then(onDone);
   return (
     <>

@@ -2,6 +2,7 @@
 import type { VNode } from "preact";
 
 import type { Quote } from "../device/api";
+import { EarlierHeading } from "./Context";
 import { quotationOf } from "./message";
 
 export function Quotation({ quote, onShow }: { quote: Quote; onShow?: () => void }): VNode | null {
@@ -13,6 +14,7 @@ export function Quotation({ quote, onShow }: { quote: Quote; onShow?: () => void
         <bdi>{writer}</bdi>
       </b>
       {caution && <i>{caution}</i>}
+      {text && <EarlierHeading heading={quote.heading} />}
       {text && <span dir="auto">{text}</span>}
     </>
   );

@@ -36,8 +36,14 @@ export function Status({ of: { status, work, signed_out } }: { of: Pick<Message,
   );
 }
 
-export function LaterReport({ of: { has_later_report } }: { of: Message }): VNode | null {
-  return has_later_report ? <span class="caution check">Later report exists</span> : null;
+/** What stands beside a page's status wherever the page is shown. */
+export function PageMarks({ of: { has_later_report, first_sent } }: { of: Message }): VNode {
+  return (
+    <>
+      {has_later_report && <span class="caution check">Later report exists</span>}
+      {first_sent && <span class="caution">Sent again: first sent {moment(first_sent)}</span>}
+    </>
+  );
 }
 
 export function Caution({ of: { caution } }: { of: Message }): VNode | null {

@@ -26,7 +26,7 @@ function WebLink({ address }: { address: string }): VNode {
 /** A page is never folded, because having been on screen is what allows taking it (reading.ts). */
 export function Text({ message, found = false }: { message: Message; found?: boolean }): VNode | null {
   const text = message.state === "unreadable" ? preview(message) : visible(textOf(message));
-  const pressing = message.work !== undefined || (message.lane !== "routine" && isUnread(message));
+  const pressing = message.work !== undefined || message.correction === true || (message.lane !== "routine" && isUnread(message));
   const [whole, setWhole] = useState(found || pressing);
   const [revealed, setRevealed] = useState(found && !pressing);
   const foldable = !pressing && isLong(text);

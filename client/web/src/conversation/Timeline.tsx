@@ -3,6 +3,7 @@ import { type ComponentProps, Fragment, type VNode } from "preact";
 import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 
 import { isPage, isUnread, type Message, type Page, type Peer } from "../device/api";
+import type { Divider } from "../page/corrections";
 import { Forward } from "../page/Forward";
 import { clock, count, moment, senderName, senderOf, visible } from "../text";
 import { Problem } from "../ui/action";
@@ -41,6 +42,11 @@ interface Props extends History {
   /** Opens the chat with somebody outside the team, who does not get what is written here. */
   writeTo?: (peer: Peer) => void;
   card?: (page: Page) => VNode;
+  /** On a corrected page: the earlier headings that are not among the messages, and the key of the present one. */
+  dividers?: Divider[];
+  heading?: number;
+  /** Sends a text that its page has refused as a new page. */
+  onContinue?: (message: Message) => void;
 }
 
 /** Draws a message again only when it or the way its time reads has changed. */
@@ -48,8 +54,21 @@ function CachedBubble(props: ComponentProps<typeof Bubble>): VNode {
   return useMemo(() => <Bubble {...props} />, [...Object.values<unknown>({ ...props }), moment(props.message.written)]);
 }
 
+function EarlierHeadings({ dividers = [], before }: { dividers?: Divider[]; before?: number }): VNode[] {
+  return dividers
+    .filter((divider) => divider.before === before)
+    .map(({ key, text, time }) => (
+      <li key={key} class="heading replaced">
+        <p class="detail">Before the correction · {moment(time)}</p>
+        <p class="text" dir="auto">
+          {visible(text)}
+        </p>
+      </li>
+    ));
+}
+
 export function Timeline(props: Props): VNode {
-  const { chat, messages, more, problem, reused = 0, at, showNewest, onReply, writeTo, card } = props;
+  const { chat, messages, more, problem, reused = 0, at, showNewest, onReply, writeTo, card, dividers } = props;
   const list = useRef<HTMLDivElement>(null);
   // A page is read only on its own screen.
   const unread = messages?.filter((message) => isUnread(message) && !message.work) ?? [];
@@ -105,6 +124,7 @@ export function Timeline(props: Props): VNode {
     const { onReply, writeTo } = latest.current;
     if (action === "reply" && writeTo && message.non_member) writeTo(senderOf(message));
     else if (action === "reply") onReply?.(message);
+    if (action === "continue") latest.current.onContinue?.(message);
     if (action !== "quoted" || !quoted) return;
     if (!latest.current.messages?.some(({ key }) => key === quoted)) return latest.current.showEarlier?.(quoted);
     setFound(quoted);
@@ -154,6 +174,7 @@ export function Timeline(props: Props): VNode {
         <ol onClick={() => requestAnimationFrame(measure)}>
           {entriesOf(messages ?? [], place.firstUnread).map(({ message, day, firstNew, follows }) => (
             <Fragment key={message.key}>
+              <EarlierHeadings dividers={dividers} before={message.key} />
               {day && <li class="divider">{day}</li>}
               {firstNew && <li class="divider new">New</li>}
               {message.changed && (
@@ -175,6 +196,7 @@ export function Timeline(props: Props): VNode {
                   namesake={hasNamesake(message)}
                   writable={onReply !== undefined}
                   urgent={props.marksUrgent === true && message.lane === "urgent" && !message.forwarded_to}
+                  replaced={message.correction === true && message.key !== props.heading}
                   act={onAction}
                 />
               )}
@@ -183,6 +205,7 @@ export function Timeline(props: Props): VNode {
               )}
             </Fragment>
           ))}
+          <EarlierHeadings dividers={dividers} />
         </ol>
       </div>
       {(showNewest ?? missed ?? !atEnd) && (

@@ -18,6 +18,8 @@ export interface Draft {
   lane: Lane;
   /** On a page, once the user has chosen. */
   urgent?: boolean;
+  /** On a page: the key of the heading that the user saw when she began. */
+  heading?: number;
   /** To a team that the user is not in: it is chat, and not a page. */
   announces?: boolean;
   /** The key of the message that it quotes. */
@@ -29,12 +31,13 @@ export interface Draft {
   problem: string;
 }
 
-export type Destination = Pick<Requests["send"][0], "to" | "team" | "as_page" | "page" | "quiet" | "manner">;
+export type Destination = Pick<Requests["send"][0], "to" | "team" | "as_page" | "page" | "heading" | "quiet" | "manner">;
 
 export const EMPTY: Draft = {
   text: "",
   lane: "routine",
   urgent: undefined,
+  heading: undefined,
   announces: undefined,
   quote: undefined,
   pictures: [],
@@ -50,8 +53,17 @@ export const isWorthKeeping = ({ text, pictures }: Draft): boolean =>
 
 /** Only a draft of release 0.4.0 or earlier has `teamOnly`. Its quotation is dropped, because the app may have chosen it. */
 export function restored(stored: Partial<Draft> = {}, photo?: string): Draft {
-  const { text = "", lane = "routine", urgent, announces, quote } = stored;
-  return { ...EMPTY, text, lane, urgent, announces, pictures: photo?.split(",") ?? [], quote: "teamOnly" in stored ? undefined : quote };
+  const { text = "", lane = "routine", urgent, heading, announces, quote } = stored;
+  return {
+    ...EMPTY,
+    text,
+    lane,
+    urgent,
+    heading,
+    announces,
+    pictures: photo?.split(",") ?? [],
+    quote: "teamOnly" in stored ? undefined : quote,
+  };
 }
 
 /** The change that puts a message back into the field after it was not stored. `since` is what has been written meanwhile. */

@@ -38,11 +38,11 @@ export function saveDrafts(): void {
     const keep = isWorthKeeping(draft);
     if (keep ? refused.has(slot) : !before) continue;
     refused.delete(slot);
-    const { text, lane, urgent, announces, quote, pictures } = draft;
+    const { text, lane, urgent, heading, announces, quote, pictures } = draft;
     const photo = before !== EMPTY && pictures === before?.pictures ? undefined : pictures.join();
     if (keep) stored.set(slot, draft);
     else stored.delete(slot);
-    ask("draft", { ...nameOf(slot), draft: keep ? { text, lane, urgent, announces, quote } : null, photo }).catch(() => {
+    ask("draft", { ...nameOf(slot), draft: keep ? { text, lane, urgent, heading, announces, quote } : null, photo }).catch(() => {
       stored.set(slot, EMPTY); // What the store has is unknown, so the next save replaces all of it.
       refused.add(slot);
     });
@@ -73,7 +73,7 @@ export function changeDraft(slot: Slot, members: Partial<Draft>): void {
 export function moveDraft(from: Slot, to: Slot): void {
   const moved = draftOf(from);
   if (moved === EMPTY || moved.scaling || !isEmpty(draftOf(to))) return;
-  changeDraft(to, { ...moved, quote: undefined });
+  changeDraft(to, { ...moved, quote: undefined, heading: undefined });
   changeDraft(from, EMPTY);
   drafts.delete(from);
 }

@@ -8,7 +8,7 @@ export interface Entry {
   day?: string;
   /** The divider "New" stands above it. */
   firstNew: boolean;
-  /** The message above is from the same sender and day. */
+  /** The message above is from the same sender and day, and has the same heading. */
   follows: boolean;
 }
 
@@ -28,7 +28,12 @@ export function entriesOf(messages: Message[], firstUnread: number): Entry[] {
       message,
       day: sameDay || (!previous && message.page_key && written === "Today") ? undefined : written,
       firstNew: previous !== undefined && message.key === firstUnread,
-      follows: sameDay && message.key !== firstUnread && !previous.work && previous.from === message.from,
+      follows:
+        sameDay &&
+        message.key !== firstUnread &&
+        !previous.work &&
+        previous.from === message.from &&
+        previous.heading?.key === message.heading?.key,
     };
   });
 }

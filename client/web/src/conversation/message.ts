@@ -1,6 +1,6 @@
 // What one message offers, how it is labelled, and how it is quoted.
 import { isGroup, SERVICE_CHAT, userChat } from "../address";
-import type { Message, Peer, Quote } from "../device/api";
+import { isUnread, type Message, type Peer, type Quote } from "../device/api";
 import { senderOf, shortened, visible } from "../text";
 
 /** Who wrote the message that a notice from the service is about. */
@@ -56,5 +56,14 @@ export function quotationOf(quote: Quote): { writer: string; caution?: string; t
  * Whether a message on the screen counts as read, `absenceMs` after somebody last touched the app. Reading a page or
  * follow-up ends the warnings about it, so that needs more proof than chat does.
  */
-export const isAttended = ({ lane, work }: Message, absenceMs: number): boolean =>
-  absenceMs <= (work || lane !== "routine" ? 5000 : 60_000);
+export const isAttended = ({ lane, work, correction }: Message, absenceMs: number): boolean =>
+  absenceMs <= (work || correction || lane !== "routine" ? 5000 : 60_000);
+
+/** The texts that may be new to whoever sees a message: its own, a page's present heading, and the one that its note quotes. */
+export function previewedKeysOf(message: Message): number[] {
+  const { key, mine, work, crossed } = message;
+  const keys = isUnread(message) ? [key] : [];
+  if (!mine && work?.heading && work.heading !== key) keys.push(work.heading);
+  if (crossed?.key) keys.push(crossed.key);
+  return keys;
+}

@@ -2,11 +2,11 @@
 import type { RefObject } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 
-import { isUnread, type Message, versionOf } from "../device/api";
+import { type Message, versionOf } from "../device/api";
 import { absenceMs, onTouch } from "../platform/presence";
 import { ask } from "../session";
 import { isPageObscured } from "../ui/steady";
-import { isAttended } from "./message";
+import { isAttended, previewedKeysOf } from "./message";
 
 const LOOK_MS = 250;
 const LEGIBLE_PX = 40; // The keyboard can leave only a sliver of the replies.
@@ -79,15 +79,16 @@ export async function skipUnread(frame: HTMLElement, chat: string, unread: Messa
   await ask("read", { chat, skipped: true, until });
 }
 
-/** Tells the device when any of an unread message comes on screen, so that a recall does not say "removed unread". */
+/** Tells the device when any of a message comes on screen. A recall then does not say "removed unread", and no reply crosses it. */
 export function usePreviewed(element: RefObject<Element | null>, message: Message): void {
+  const keys = previewedKeysOf(message);
   useEffect(() => {
     const target = element.current;
-    if (!target || !isUnread(message)) return;
+    if (!target || keys.length === 0) return;
     const observer = new IntersectionObserver((entries) => {
       if (document.hidden || !entries.some(({ isIntersecting }) => isIntersecting)) return;
       observer.disconnect();
-      ask("previewed", { key: message.key }).catch(() => undefined);
+      for (const key of keys) ask("previewed", { key }).catch(() => undefined);
     });
     const look = (): void => {
       observer.disconnect();
@@ -99,7 +100,7 @@ export function usePreviewed(element: RefObject<Element | null>, message: Messag
       document.removeEventListener("visibilitychange", look);
       observer.disconnect();
     };
-  }, [versionOf(message)]);
+  }, [versionOf(message), keys.join()]);
 }
 
 /** Returns the pages whose text and photo have been on screen from beginning to end. */

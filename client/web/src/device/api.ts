@@ -117,6 +117,13 @@ export interface Group {
   people?: GroupMember[];
 }
 
+/** A page's text, as its sender first wrote it or has corrected it. `key` is that of the page or the correction. */
+export interface Heading {
+  key: number;
+  text: string;
+  time: number;
+}
+
 /** Without `key`, the quoted message is not on this device. */
 export interface Quote {
   from: string;
@@ -132,6 +139,7 @@ export interface Quote {
   withdrawn?: boolean;
   unauthenticated?: boolean;
   caution?: Message["caution"];
+  heading?: Message["heading"];
 }
 
 /** What a page asks of this user. */
@@ -165,11 +173,23 @@ export interface Work {
   had_by?: Person;
   /** The next text is urgent, unless the user says otherwise. */
   starts_urgent?: boolean;
+  /** The user has to say whether the next text is urgent. */
+  chooses_manner?: boolean;
   take_optional?: boolean;
   /** The other side has not opened the user's text of `time`. */
   not_seen?: { time: number; by?: Peer };
   /** Why the user has to choose somebody. */
   came_back?: "declined" | "gone" | "not_taken_over";
+  /** The key of the present heading. A text or act names the one that the user saw when she began. */
+  heading?: number;
+  /** The user has acted on an earlier heading, and has yet to open the correction. */
+  owes_correction?: boolean;
+  /** Without this, Correct recalls the page and sends a new one. */
+  corrects_in_place?: boolean;
+  untracked?: boolean;
+  full?: boolean;
+  /** A text on this untracked or full page starts a new page to this peer. */
+  continues_to?: Peer;
 }
 
 export interface Message {
@@ -220,14 +240,25 @@ export interface Message {
   /** A forward of this chat message is a new page that quotes it. */
   forwards_as_page?: boolean;
   correctable?: boolean;
+  /** Of a corrected page: the headings before `text`, oldest first. */
+  headings?: Heading[];
+  /** This reply replaced its page's heading. */
+  correction?: boolean;
+  /** The earlier heading to which this reply belongs. */
+  heading?: Pick<Heading, "key" | "text">;
+  /** Its writer had not seen the text of `key`, or had lost the race for the page. */
+  crossed?: { note: string; key?: number };
+  /** Its page has refused it, and it can be sent as a new page. */
+  can_continue?: boolean;
+  /** When a page that was raised again after a restore was first sent. */
+  first_sent?: number;
+  /** These link the two pages of a correction that release 0.6.0 sent. */
   corrects?: object;
   corrected_by?: { key?: number };
   forwarded_to?: Person[];
   passed_by?: Person;
   /** It is an unproven copy in the place of the service's notice. */
   announced?: boolean;
-  passed_to?: Person[];
-  handed_on?: boolean;
   /** Who has not opened the page or its follow-up, or has not taken its forward, in time. */
   unopened?: Peer;
   returned?: Peer;
@@ -349,11 +380,11 @@ export interface Requests {
     { page: Page; replies: Message[]; later_reports: Message[]; to: Peer[]; also?: Peer[]; list?: PageList; away?: Away[] },
   ];
   details: [{ key: number }, { message: Message; reasons: string[]; history: { text: string; time: number }[] }];
-  take: [{ key: number }, unknown];
-  cant: [{ key: number; text?: string }, unknown];
-  thank: [{ key: number }, unknown];
-  finish: [{ key: number; version: number; text?: string; photo?: string; manner?: Manner; ends_draft?: true }, unknown];
-  hide: [{ key: number }, unknown];
+  take: [{ key: number; heading?: number }, unknown];
+  cant: [{ key: number; heading?: number; text?: string }, unknown];
+  thank: [{ key: number; heading?: number }, unknown];
+  finish: [{ key: number; heading?: number; version: number; text?: string; photo?: string; manner?: Manner; ends_draft?: true }, unknown];
+  hide: [{ key: number; heading?: number }, unknown];
   dismiss: [{ key: number }, unknown];
   recall: [{ key: number }, unknown];
   previewed: [{ key: number }, unknown];
@@ -375,6 +406,7 @@ export interface Requests {
       photo?: string;
       more_photos?: string[];
       page?: number;
+      heading?: number;
       quiet?: boolean;
       manner?: Manner;
       ends_draft?: true;
@@ -382,9 +414,20 @@ export interface Requests {
     },
     { message: Message },
   ];
+  continue: [{ key: number }, { message: Message }];
   correct: [{ key: number; text: string; photo?: string }, { message: Message }];
   forward: [
-    { key: number; to: string; text?: string; instead?: boolean; as?: Passing; hand_over?: true; as_page?: boolean; utc_offset?: number },
+    {
+      key: number;
+      heading?: number;
+      to: string;
+      text?: string;
+      instead?: boolean;
+      as?: Passing;
+      hand_over?: true;
+      as_page?: boolean;
+      utc_offset?: number;
+    },
     { message: Message },
   ];
   plain: [{ id: string }, unknown];
@@ -414,5 +457,6 @@ export const isPage = (message: Message): message is Page => message.work !== un
 export const offers = ({ work }: Message, action: Work["actions"][number]): boolean => work?.actions.includes(action) === true;
 export const isUnread = (message: Message): boolean => message.state === "new" || message.new === true;
 
-/** Changes with a message's content, which an authentic or a readable copy can replace. */
-export const versionOf = ({ key, id, state, replaced }: Message): string => [key, id, state === "unreadable", replaced].join();
+/** Changes with a message's content, which a correction, or an authentic or a readable copy, can replace. */
+export const versionOf = ({ key, id, state, replaced, work }: Message): string =>
+  [key, id, state === "unreadable", replaced, work?.heading].join();

@@ -7,15 +7,18 @@ import { ask } from "../session";
 import { Problem, useAction } from "../ui/action";
 import { Dialog } from "../ui/Dialog";
 import { Answers } from "./Answers";
+import { Corrected } from "./Corrected";
 
 const REASONS = ["Not my patient", "In theatre", "With an emergency"];
 
-export function Cant({ page: { key }, onDone, onClose }: { page: Page; onDone: () => void; onClose: () => void }): VNode {
+export function Cant({ page, onDone, onClose }: { page: Page; onDone: () => void; onClose: () => void }): VNode {
   const [typed, setTyped] = useState("");
+  const [heading, setHeading] = useState(page.work.heading);
   const action = useAction();
-  const decline = (text: string): void => action.run(() => ask("cant", { key, text }).then(onDone));
+  const decline = (text: string): void => action.run(() => ask("cant", { key: page.key, heading, text }).then(onDone));
   return (
     <Dialog title="Why can't you take it?" onClose={onClose}>
+      <Corrected page={page} began={heading} onMove={() => setHeading(page.work.heading)} />
       <Answers subject="" of={REASONS.map((label) => ({ label, act: () => decline(label), harmless: true }))} />
       <form autocomplete="off" onSubmit={(event) => (event.preventDefault(), decline(typed.trim()))}>
         <label>

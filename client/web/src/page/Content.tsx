@@ -11,7 +11,7 @@ import { Text } from "../conversation/Text";
 import type { Page } from "../device/api";
 import { moment } from "../text";
 import { originOf } from "./heading";
-import { Priority } from "./PageRow";
+import { Tags } from "./PageRow";
 
 export function Content({ page, about }: { page: Page; about: string }): VNode {
   const element = useRef<HTMLDivElement>(null);
@@ -22,10 +22,10 @@ export function Content({ page, about }: { page: Page; about: string }): VNode {
   return (
     <>
       <div ref={element} class="content" data-key={page.key}>
-        <Priority page={page} />
+        <Tags page={page} />
         <Text message={page} />
         {page.quote && !page.recalled && <Quotation quote={page.quote} />}
-        {page.photo && <Photo message={page} size={page.photo} />}
+        {page.photo && <Photo key={page.work.heading} message={page} size={page.photo} />}
       </div>
       <p class="detail">{facts.filter(Boolean).join(" · ")}</p>
       <Reactions of={page} />

@@ -1,8 +1,9 @@
-// Replacing one's own page, for example because it names the wrong bed.
+// Correcting one's own page, for example because it names the wrong bed.
 import type { VNode } from "preact";
 
+import { EMPTY } from "../conversation/compose";
 import { changeDraft, useDraft } from "../conversation/drafts";
-import type { Page } from "../device/api";
+import { isPage, type Page } from "../device/api";
 import { ask } from "../session";
 import { Problem, useAction } from "../ui/action";
 import { Dialog } from "../ui/Dialog";
@@ -16,7 +17,10 @@ export function Correct({ page, show, onClose }: { page: Page; show: Show; onClo
   const action = useAction();
   async function send(): Promise<void> {
     const photo = page.photo && (await ask("photo", { key })).data;
-    show((await ask("correct", { key, text: text?.trim() ?? "", photo })).message);
+    const { message } = await ask("correct", { key, text: text?.trim() ?? "", photo });
+    changeDraft(slot, EMPTY);
+    onClose();
+    if (isPage(message) && message.key !== key) show(message);
   }
   return (
     <Dialog title="Correct this page" onClose={onClose}>
@@ -33,11 +37,14 @@ export function Correct({ page, show, onClose }: { page: Page; show: Show; onClo
           />
         </label>
         <p class="hint">
-          This is sent as a new page{page.photo && ", with the same photo"}. The old one is marked as corrected, and keeps its answers.
+          {page.work.corrects_in_place
+            ? "This replaces the text on the same page. Earlier replies stay with the old text. Whoever has taken or answered the page is rung."
+            : "This page cannot be changed. It is recalled, and your text is sent as a new page, without the replies."}
+          {page.photo && " The photo is kept."}
         </p>
         <Problem text={action.problem} />
         <button class="button primary" aria-disabled={!changed}>
-          Send the correction
+          {page.work.corrects_in_place ? "Send the correction" : "Recall and send a new page"}
         </button>
       </form>
     </Dialog>

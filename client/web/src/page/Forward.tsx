@@ -6,13 +6,14 @@ import { isRole, isTeam, parseAddress } from "../address";
 import { changeDraft, useDraft } from "../conversation/drafts";
 import { quoteOf } from "../conversation/message";
 import { Quotation } from "../conversation/Quotation";
-import type { Message, Passing, Peer, Person } from "../device/api";
+import { isPage, type Message, type Passing, type Peer, type Person } from "../device/api";
 import { checkObstacle } from "../roles/reach";
 import { ask } from "../session";
 import { peerName, personName, senderName, visible } from "../text";
 import { Problem, useAction } from "../ui/action";
 import { Dialog } from "../ui/Dialog";
 import { Choose } from "./Choose";
+import { Corrected } from "./Corrected";
 import { passingsOf } from "./passing";
 
 /** `obstacle` is from `checkObstacle`. */
@@ -32,11 +33,13 @@ const targetOf = async (person: Person): Promise<Target> => ({ ...person, obstac
 
 function Confirmation({
   message,
+  heading,
   target,
   passings,
   onDone,
 }: {
   message: Message;
+  heading?: number;
   target: Target;
   passings: Passing[];
   onDone: () => void;
@@ -50,7 +53,7 @@ function Confirmation({
   const forward = (passing: Passing): void =>
     action.run(async () => {
       const zone = { utc_offset: -60 * new Date(message.written).getTimezoneOffset() };
-      const part = message.work && { as: passing };
+      const part = message.work && { as: passing, heading };
       await ask("forward", { key: message.key, to: target.person, text: note.trim(), as_page: true, ...part, ...zone });
       setNote("");
       onDone();
@@ -68,6 +71,10 @@ function Confirmation({
       {message.forwards_as_page ? (
         <p>
           <bdi>{name}</bdi> gets an urgent page from you that quotes it. Nobody else is told.
+        </p>
+      ) : message.work?.continues_to ? (
+        <p>
+          <bdi>{name}</bdi> gets a new page from you that quotes this one.
         </p>
       ) : (
         <p>
@@ -114,12 +121,20 @@ interface Props {
 
 export function Forward({ message, passing, usual, onClose }: Props): VNode {
   const [target, setTarget] = useState<Target>();
+  const [heading, setHeading] = useState(message.work?.heading);
   const title = passing === "instead" ? "Ask somebody else" : passing === "for_asker" ? "Who has the patient now?" : "Forward";
   return (
     <Dialog title={title} onClose={onClose}>
       <Quotation quote={quoteOf(message)} />
+      {isPage(message) && <Corrected page={message} began={heading} onMove={() => setHeading(message.work.heading)} />}
       {target ? (
-        <Confirmation message={message} target={target} passings={passing ? [passing] : passingsOf(message)} onDone={onClose} />
+        <Confirmation
+          message={message}
+          heading={heading}
+          target={target}
+          passings={passing ? [passing] : passingsOf(message)}
+          onDone={onClose}
+        />
       ) : (
         <Choose usual={usual} onChosen={(peer) => personOf(peer).then(targetOf).then(setTarget)} />
       )}

@@ -2,10 +2,10 @@
 import type { RefObject, VNode } from "preact";
 import { useRef } from "preact/hooks";
 
-import { isBareForward } from "../conversation/message";
+import { Crossed, EarlierHeading } from "../conversation/Context";
 import { Photo } from "../conversation/Photo";
 import { readOn, useReading, useShown } from "../conversation/reading";
-import { Caution } from "../conversation/Status";
+import { Caution, PageMarks } from "../conversation/Status";
 import { Text } from "../conversation/Text";
 import { isUnread, type Message, type Page, type Peer, versionOf } from "../device/api";
 import { explain } from "../errors";
@@ -15,10 +15,9 @@ import { Problem, useAction } from "../ui/action";
 import { Bar } from "../ui/Bar";
 import type { Show } from "../view";
 import { Answers } from "./Answers";
+import { textsOf } from "./carried";
 import { Content } from "./Content";
 import { whoOf } from "./heading";
-
-const textsOf = (replies: Message[]): Message[] => replies.filter((reply) => !isBareForward(reply));
 
 function taskOf({ lane, work }: Page): VNode | string {
   if (work.settled) return "It has been answered.";
@@ -36,8 +35,10 @@ function Replies({ frame, page, replies }: { frame: RefObject<HTMLElement | null
         {senderName(reply)}, {moment(reply.written)}
       </bdi>{" "}
       <Caution of={reply} />
+      <EarlierHeading heading={reply.heading} />
       <Text message={reply} found={!reply.withdrawn} />
       {reply.photo && <Photo message={reply} size={reply.photo} />}
+      <Crossed of={reply} />
     </div>
   ));
 }
@@ -51,7 +52,7 @@ export function Forwarded({ pages, peers, show, onBack }: { pages: Page[]; peers
   async function take(): Promise<void> {
     for (const { page, replies } of loaded) {
       await ask("read", { chat: page.chat, keys: [page, ...replies].map(({ key }) => key) });
-      await ask("take", { key: page.key });
+      await ask("take", { key: page.key, heading: page.work.heading });
     }
     onBack();
   }
@@ -65,6 +66,7 @@ export function Forwarded({ pages, peers, show, onBack }: { pages: Page[]; peers
         {loaded.map(({ page, replies }) => (
           <li key={page.key}>
             <Content page={page} about={whoOf(page, peers)} />
+            <PageMarks of={page} />
             <Caution of={page} />
             <Replies frame={frame} page={page} replies={textsOf(replies)} />
             <p>{taskOf(page)}</p>

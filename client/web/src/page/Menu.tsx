@@ -32,7 +32,7 @@ export function Menu({ page, steps, end, onClose }: { page: Page; steps: Answer[
             label={ending}
             title="End a STAT that nobody has taken?"
             verb="End the STAT"
-            act={() => ask("finish", { key, version: work.version }).then(onClose)}
+            act={() => ask("finish", { key, version: work.version, heading: work.heading }).then(onClose)}
           >
             <Quotation quote={quoteOf(page)} />
             <p>

@@ -3,9 +3,10 @@ import type { ComponentChildren, VNode } from "preact";
 import { useRef } from "preact/hooks";
 
 import { isWorthKeeping } from "../conversation/compose";
+import { Crossed, EarlierHeading } from "../conversation/Context";
 import { draftOf } from "../conversation/drafts";
 import { usePreviewed } from "../conversation/reading";
-import { Caution, LaterReport, Status } from "../conversation/Status";
+import { Caution, PageMarks, Status } from "../conversation/Status";
 import type { Message, Page, Peer } from "../device/api";
 import { age, brief, LANES, preview, senderName, visible } from "../text";
 import { Count } from "../ui/Row";
@@ -13,10 +14,31 @@ import type { Show } from "../view";
 import { isResting, toneOf } from "./heading";
 import { standingOf } from "./standing";
 
-export function Priority({ page }: { page: Page }): VNode | null {
+function Priority({ page }: { page: Page }): VNode | null {
   if (page.lane === "routine") return (page.work.pressed ?? page.urgent_reply) ? <span class="tag urgent">{LANES.urgent}</span> : null;
   const treated = page.lane === "stat" && page.work.handed_over && page.work.had_by;
   return <span class={`tag ${treated ? "urgent" : toneOf(page)}`}>{treated ? "Earlier STAT" : LANES[page.lane]}</span>;
+}
+
+export function Tags({ page }: { page: Page }): VNode {
+  return (
+    <>
+      <Priority page={page} /> {!!page.headings?.length && <span class="tag">Corrected</span>}
+    </>
+  );
+}
+
+export function Subject({ page }: { page: Page }): VNode {
+  const text = useRef<HTMLElement>(null);
+  usePreviewed(text, page);
+  return (
+    <>
+      <Tags page={page} />{" "}
+      <bdi ref={text} class="subject">
+        {preview(page)}
+      </bdi>
+    </>
+  );
 }
 
 export function ReplyPreview({ reply }: { reply: Message }): VNode {
@@ -24,8 +46,11 @@ export function ReplyPreview({ reply }: { reply: Message }): VNode {
   usePreviewed(text, reply);
   return (
     <span ref={text} class="reply">
+      <EarlierHeading heading={reply.correction ? undefined : reply.heading} />
       <Status of={reply} /> {reply.caution?.code !== "written" && <Caution of={reply} />}{" "}
-      <bdi class="detail">{reply.mine ? "You" : senderName(reply)}:</bdi> <bdi>{preview(reply)}</bdi>
+      <bdi class="detail">{reply.mine ? "You" : senderName(reply)}:</bdi> {reply.correction && "Corrected to "}
+      <bdi>{preview(reply)}</bdi>
+      <Crossed of={reply} />
     </span>
   );
 }
@@ -46,9 +71,7 @@ export function Clipped({ children }: { children: ComponentChildren }): VNode {
 }
 
 export function PageRow({ page, peers, card, current, instead, show }: Props): VNode {
-  const text = useRef<HTMLElement>(null);
-  usePreviewed(text, page);
-  const { who, what, reply, status, time } = standingOf(page, peers);
+  const { who, what, reply, below, status, time } = standingOf(page, peers);
   const looks = [instead ? "leaving" : toneOf(page), (instead ?? isResting(page)) && "settled", page.unread && "unread"];
   return (
     <li class={card ? "card" : undefined} data-key={page.key} data-alert={page.work.alert}>
@@ -59,10 +82,7 @@ export function PageRow({ page, peers, card, current, instead, show }: Props): V
         onClick={() => show(page)}
       >
         <Clipped>
-          <Priority page={page} />{" "}
-          <bdi ref={text} class="subject">
-            {preview(page)}
-          </bdi>
+          <Subject page={page} />
         </Clipped>
         <span class="line detail">
           {instead ? (
@@ -83,8 +103,13 @@ export function PageRow({ page, peers, card, current, instead, show }: Props): V
           <time>{page.work.open && !card ? age(time) : brief(time)}</time>
           {!instead && <Count unread={page.unread} />}
         </span>
+        {below && !instead && (
+          <span class="detail">
+            <ReplyPreview reply={below} />
+          </span>
+        )}
         <span class="standing cautions">
-          <LaterReport of={page} />
+          <PageMarks of={page} />
           {page.caution?.code !== "written" && <Caution of={page} />}
         </span>
       </button>

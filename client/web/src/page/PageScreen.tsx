@@ -1,6 +1,6 @@
 // The screen of one page. Its text stays in view above its replies, and whatever is typed here belongs to it.
 import type { VNode } from "preact";
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 
 import { isGroup, isRole, parseAddress } from "../address";
 import { CallIcon, CallPeer } from "../call/Call";
@@ -9,7 +9,7 @@ import { Details } from "../conversation/Details";
 import { changeDraft, draftOf, moveDraft, useDraft } from "../conversation/drafts";
 import { noticeSender } from "../conversation/message";
 import { readOn, useReading, useShown } from "../conversation/reading";
-import { Caution, LaterReport, Status } from "../conversation/Status";
+import { Caution, PageMarks, Status } from "../conversation/Status";
 import { Timeline } from "../conversation/Timeline";
 import { type Chat, isUnread, type Manner, offers, versionOf } from "../device/api";
 import { explain } from "../errors";
@@ -27,6 +27,7 @@ import { Cant } from "./Cant";
 import type { Thread } from "./carried";
 import { Content } from "./Content";
 import { Correct } from "./Correct";
+import { byHeading } from "./corrections";
 import { type Finish, finishSoon, Undo } from "./finishing";
 import { Forward } from "./Forward";
 import { capacityOf, chatOf, counterpartOf, toneOf, whoOf } from "./heading";
@@ -57,10 +58,14 @@ interface Props {
 function Loaded(props: Props & Thread): VNode {
   const { page, replies, later_reports, to, list, at, peers, teams, finish, open, show, onBack, badge } = props;
   const { key, mine, work } = page;
+  const { heading } = work;
   const title = useFocus<HTMLHeadingElement>(!hasKeyboard() || to.length === 0);
   const frame = useRef<HTMLDivElement>(null);
   const shown = useShown(frame, [page]);
-  useReading(frame, shown.filter(isUnread));
+  // Whoever has seen the whole of the present heading has opened its correction.
+  const correction = replies.filter((reply) => reply.key === heading && shown.length > 0);
+  useReading(frame, [...shown, ...correction].filter(isUnread));
+  const sections = useMemo(() => byHeading(page, replies), [page, replies]);
   const action = useAction();
   const delay = useSteady<HTMLElement>(versionOf(page), undefined, true);
   const [dialog, setDialog] = useState<Step | "details" | "menu">();
@@ -69,13 +74,14 @@ function Loaded(props: Props & Thread): VNode {
   const drafted = !useDraft(key, isEmpty);
   // The beginning names the patient, so it returns into view when writing begins.
   useLayoutEffect(() => void (drafted && frame.current?.scrollTo(0, 0)), [drafted]);
+  useLayoutEffect(() => frame.current?.scrollTo(0, 0), [heading]);
 
   const counterpart = counterpartOf(page, peers);
   const callee = work.call ?? counterpart;
   const finishing = finish !== undefined && !finish.problem;
-  const writable = to.length > 0 && !finishing && !isOutdated(page); // An order must not stand under the wrong bed.
-  const take = (): void => action.run(() => ask("take", { key }));
-  const leave = (request: "cant" | "thank" | "hide"): void => action.run(() => ask(request, { key }).then(onBack));
+  const writable = (to.length > 0 || !!work.continues_to) && !finishing && !isOutdated(page); // An order must not stand under the wrong bed.
+  const take = (): void => action.run(() => ask("take", { key, heading }));
+  const leave = (request: "cant" | "thank" | "hide"): void => action.run(() => ask(request, { key, heading }).then(onBack));
   const end = (manner?: Manner): void => (finishSoon(page, manner), onBack());
   const onceShown = (answer: Answer): Answer =>
     shown.length > 0 || !offers(page, "take") ? answer : { label: "Read it all", act: () => readOn(frame.current), harmless: true };
@@ -90,7 +96,7 @@ function Loaded(props: Props & Thread): VNode {
 
   function answerOf(step: Step): Answer {
     const label = labelOf(step, page);
-    const correction = page.corrected_by?.key;
+    const later = page.corrected_by?.key;
     if (step === "take") return onceShown({ label, act: take, primary: work.open && (!work.take_optional || !!work.forwarded_by) });
     if (step === "done") return onceShown({ label, act: () => end(), primary: !work.came_back && !isOutdated(page) });
     // A STAT's cover must not wait for a reason.
@@ -101,7 +107,7 @@ function Loaded(props: Props & Thread): VNode {
     if (step === "later")
       return {
         label,
-        act: () => (correction ? show({ ...page, key: correction }) : open(chatOf(page, peers))),
+        act: () => (later ? show({ ...page, key: later }) : open(chatOf(page, peers))),
         harmless: true,
         primary: true,
       };
@@ -130,7 +136,9 @@ function Loaded(props: Props & Thread): VNode {
       </header>
       <div class={`page-head ${toneOf(page)}${replies.length + later_reports.length > 0 ? " answered" : ""}`}>
         <div ref={frame} class="scroll" tabIndex={0} role="region" aria-label="Text of the page">
-          <Content page={page} about={capacityOf(page, peers)} />
+          <div data-key={heading === key ? undefined : heading}>
+            <Content page={page} about={capacityOf(page, peers)} />
+          </div>
           {page.written < (peers.find(({ chat }) => chat === page.chat)?.reused ?? 0) && (
             <p class="caution check">Somebody else had this username then.</p>
           )}
@@ -139,7 +147,7 @@ function Loaded(props: Props & Thread): VNode {
           <span class="standing" aria-live="polite">
             <Status of={page} />
             {!page.status?.failed && progressOf(page)}
-            <LaterReport of={page} />
+            <PageMarks of={page} />
             <Caution of={page} />
           </span>
           <Icon name="next" />
@@ -149,7 +157,10 @@ function Loaded(props: Props & Thread): VNode {
       {later_reports.length > 0 && <LaterReports reports={later_reports} alone={replies.length === 0} show={show} />}
       <Timeline
         chat={page.chat}
-        messages={replies}
+        messages={sections.replies}
+        dividers={sections.dividers}
+        heading={heading}
+        onContinue={(text) => action.run(async () => show((await ask("continue", { key: text.key })).message))}
         problem=""
         marksUrgent={page.lane === "routine"}
         at={at}
@@ -172,6 +183,7 @@ function Loaded(props: Props & Thread): VNode {
           delay={delay}
           onceShown={onceShown}
           take={take}
+          show={show}
           finish={(urgent) => end(urgent ? "urgent" : "normal")}
         />
       )}

@@ -2,7 +2,6 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
-import { newestThatFit } from "../conversation/album";
 import { PHOTOS_MAX } from "../conversation/attachments";
 import { audienceOf, destinationOf, EMPTY, isEmpty } from "../conversation/compose";
 import { Composer } from "../conversation/Composer";
@@ -33,7 +32,7 @@ export function SendOn({ thread, counterpart, show, onClose }: Props): VNode {
   const history = historyOf(thread, attached);
   async function begin(chosen: Peer): Promise<void> {
     const photos = photosOf(thread);
-    const pictures = newestThatFit(await Promise.all(photos.slice(-PHOTOS_MAX).map(async ({ key }) => (await ask("photo", { key })).data)));
+    const pictures = await Promise.all(photos.slice(-PHOTOS_MAX).map(async ({ key }) => (await ask("photo", { key })).data));
     const problem =
       pictures.length < photos.length ? `There is room for only the newest ${count(pictures.length, "photo")} of ${photos.length}.` : "";
     const text = `${headingOf(thread)}\n`;

@@ -1,7 +1,7 @@
 // What a new page carries of an earlier one. Old words must not pass for new ones, nor a colleague's for the user's.
 import { isBareForward, noticeSender, quotationOf } from "../conversation/message";
 import { type Message, type Requests } from "../device/api";
-import { count, moment, senderName, shortened } from "../text";
+import { count, excerpt, moment, senderName, shortened } from "../text";
 
 const HEADING_MAX = 50; // A row of the list shows about twice as much.
 const TEXT_MAX = 12_000;
@@ -15,8 +15,13 @@ const hasText = (message: Message): boolean => !(message.notice ?? noticeSender(
 /** A text that was taken back must not be repeated, and a notice has none. */
 export const canCarry = (message: Message): boolean => hasText(message) && !isTakenBack(message);
 
-/** The messages whose photos may go along, oldest first. */
-export const photosOf = ({ page, replies }: Thread): Message[] => [page, ...replies].filter((each) => each.photo && canCarry(each));
+/** The page has the text and photo of its newest correction. */
+export const textsOf = (replies: Message[]): Message[] => replies.filter((reply) => !isBareForward(reply) && !reply.correction);
+
+const withPhoto = ({ page, replies }: Thread): Message[] => [page, ...textsOf(replies)].filter((each) => each.photo && canCarry(each));
+
+/** The messages whose photos may go along, oldest first. One of an earlier heading may show another patient. */
+export const photosOf = (thread: Thread): Message[] => withPhoto(thread).filter(({ heading }) => !heading);
 
 /** The first line of the new page. It is the beginning of the old one, which names the patient. */
 export function headingOf({ page, later_reports }: Thread): string {
@@ -34,10 +39,12 @@ function wordsOf(message: Message): string {
 }
 
 function entryOf(message: Message): string {
-  const { caution, quote, written } = message;
+  const { caution, quote, written, heading, crossed } = message;
   const doubt = caution && caution.code !== "written" ? ` [${caution.text}]` : "";
   const quoted = quote && !quote.implied && canCarry(message) && quotationOf(quote).text;
-  return `${senderName(message)}, ${moment(written)}${doubt}${quoted ? `, answering "${quoted}"` : ""}: ${wordsOf(message)}`;
+  const about = heading ? `, before the correction of "${excerpt(heading.text)}"` : "";
+  const note = crossed && canCarry(message) ? ` [${crossed.note}]` : "";
+  return `${senderName(message)}, ${moment(written)}${doubt}${about}${quoted ? `, answering "${quoted}"` : ""}: ${wordsOf(message)}${note}`;
 }
 
 const sizeOf = (text: string): number => new TextEncoder().encode(text).length + 1;
@@ -49,11 +56,8 @@ const sizeOf = (text: string): number => new TextEncoder().encode(text).length +
 export function historyOf(thread: Thread, photos: number): string {
   const { page, replies, later_reports } = thread;
   const first = entryOf(page);
-  const sequels = [
-    ...replies.filter((reply) => !isBareForward(reply)).map(entryOf),
-    ...later_reports.map((report) => `Later report from ${entryOf(report)}`),
-  ];
-  const lacking = Math.max(photosOf(thread).length - photos, 0);
+  const sequels = [...textsOf(replies).map(entryOf), ...later_reports.map((report) => `Later report from ${entryOf(report)}`)];
+  const lacking = Math.max(withPhoto(thread).length - photos, 0);
   if (page.mine && page.text.length <= HEADING_MAX && !page.quote && sequels.length + lacking === 0) return "";
   let room = BYTES_MAX - sizeOf(first);
   let skipped = sequels.length;

@@ -17,6 +17,7 @@ export interface Finish {
   chat: string;
   /** As it was at the tap, so that the device refuses if the page has changed since. */
   version: number;
+  heading?: number;
   /** How the page's draft is sent, if it is. */
   manner?: Manner;
   timer?: number;
@@ -35,14 +36,14 @@ function update(key: number, finish?: Finish): void {
 
 /** The draft stays in the store until the device has accepted it, so nothing is lost if it refuses or the app ends. */
 function commit(finish: Finish): void {
-  const { key, version, manner } = finish;
+  const { key, version, heading, manner } = finish;
   const draft = draftOf(key);
   const fail = (problem: string): void => update(key, { ...finish, timer: undefined, problem });
   if (manner && isEmpty(draft)) return fail("Its text is no longer there.");
   update(key, { ...finish, timer: undefined });
   const text = manner && ({ text: draft.text.trim(), photo: draft.pictures[0], manner, ends_draft: true } as const);
   if (text) releaseDraft(key);
-  ask("finish", { key, version, ...text }).then(
+  ask("finish", { key, version, heading, ...text }).then(
     () => (text && changeDraft(key, EMPTY), update(key)),
     (error: unknown) => (
       text && changeDraft(key, {}),
@@ -64,8 +65,8 @@ addEventListener("beforeunload", (event) => {
   commitFinishes();
 });
 
-export function finishSoon({ key, chat, work: { version } }: Page, manner?: Manner): void {
-  const finish = { key, chat, version, manner };
+export function finishSoon({ key, chat, work: { version, heading } }: Page, manner?: Manner): void {
+  const finish = { key, chat, version, manner, heading: (manner && draftOf(key).heading) ?? heading };
   saveDrafts();
   update(key, { ...finish, timer: setTimeout(() => commit(finish), UNDO_MS) });
 }

@@ -10,6 +10,8 @@ export interface Standing {
   what?: string;
   /** It is shown instead of the rest. */
   reply?: Message;
+  /** It is shown on lines of its own, because it needs its earlier heading or the text that it crossed, or must not hide the status. */
+  below?: Message;
   /** The page's status is shown. */
   status?: boolean;
   /** When that began. */
@@ -30,15 +32,17 @@ function replyOf(page: Page): Message | undefined {
   const { last_reply: last, follow_up, work } = page;
   if (last?.mine && isTroubled(last)) return last;
   if (page.lane === "stat" && !work.needs_me) return undefined; // It would hide that somebody else has taken or finished it.
-  if (last && !last.mine && !isBareForward(last) && (isUnread(last) || (isAsker(page) && work.needs_me))) return last;
+  if (last && !last.mine && !isBareForward(last) && !last.correction && (isUnread(last) || (isAsker(page) && work.needs_me))) return last;
+  if (follow_up?.correction) return undefined; // The first line shows it.
   return !isAsker(page) && work.needs_me && !work.not_seen ? follow_up : undefined; // It may correct the bed.
 }
 
-export function standingOf(page: Page, peers: Peer[]): Standing {
+function lineOf(page: Page, peers: Peer[], reply?: Message): Standing {
   const { work, written: time, status } = page;
   if (isTroubled(page) || work.came_back)
     return { who: (status?.failed ?? work.came_back) ? undefined : whoOf(page, peers), status: true, time };
-  const reply = replyOf(page);
+  if (work.owes_correction) return { what: "Open the correction", time };
+  if (work.untracked) return { status: true, time };
   if (reply) return { reply, time: reply.written };
   if (work.not_seen && !progressOf(page) && !work.passing_on) {
     const reader = work.not_seen.by ? `${peerName(work.not_seen.by)} has not` : "Nobody has";
@@ -50,4 +54,10 @@ export function standingOf(page: Page, peers: Peer[]): Standing {
   if (page.as_cover && page.addressed && work.needs_me) return { who, what: `You cover for ${peerName(page.addressed)}`, time };
   const isPlain = work.needs_me && status?.code === "waiting" && !work.answered && !status.note;
   return { who: page.mine && status?.name ? undefined : who, status: !isPlain, time };
+}
+
+export function standingOf(page: Page, peers: Peer[]): Standing {
+  const reply = page.last_reply?.crossed ? page.last_reply : replyOf(page);
+  if (reply && (reply.crossed ?? reply.heading ?? page.work.untracked)) return { ...lineOf(page, peers), below: reply };
+  return lineOf(page, peers, reply);
 }

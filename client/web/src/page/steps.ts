@@ -42,7 +42,7 @@ export function stepsOf(page: Page, answered: boolean): { shown: Step[]; more: S
     ["take", take && work.open],
     ["forward", forward && !returned && !asker && offers(page, "finish")],
     ["hide", offers(page, "hide") && !take && !work.not_seen],
-    ["remind", waits && work.progress && !returned && now() - page.written > PATIENCE_MS],
+    ["remind", waits && work.progress && !work.continues_to && !returned && now() - page.written > PATIENCE_MS],
     ["stat", raises && waits],
     ["new", mine],
     ["correct", page.correctable && waits],
@@ -52,6 +52,7 @@ export function stepsOf(page: Page, answered: boolean): { shown: Step[]; more: S
     ["take", take],
     ["cant", offers(page, "cant")],
     ["forward", forward],
+    ["remind", waits && work.chooses_manner && !work.continues_to],
     ["correct", page.correctable],
     ["stat", canCarry(page)],
     ["hide", offers(page, "hide")],
@@ -78,3 +79,23 @@ export function labelOf(step: Step, page: Page): string {
     new: "New page",
   }[step];
 }
+
+/** `take` and `finish` also send. `plain` stands for the state of the Urgent toggle, and `page` starts a new page. */
+export type Way = "plain" | "quiet" | "normal" | "urgent" | "take" | "finish" | "page";
+
+/**
+ * The buttons that send a text, and what Enter asks if none of them is the obvious one. With no button, the field has its arrow.
+ * `promises`: the text is a quick reply such as "On my way". `simple`: it fits into a Done.
+ */
+export function waysOf(page: Page, { promises, simple }: { promises: boolean; simple: boolean }): { ways: Way[]; question?: string } {
+  const { work } = page;
+  if (work.continues_to) return { ways: ["page"] };
+  if (work.chooses_manner) return { ways: ["quiet", "normal", "urgent"], question: "Choose below: Send, or Send urgently." };
+  if (isAsker(page)) return { ways: ["quiet", "plain"] };
+  if (needsChoice(page) || (promises && offers(page, "take")))
+    return { ways: ["take", "plain"], question: "Choose below whether you take this page." };
+  return { ways: simple && mayAnswerAndFinish(page) ? ["plain", "finish"] : [] };
+}
+
+export const mayAnswerAndFinish = (page: Page): boolean =>
+  !isAsker(page) && offers(page, "finish") && page.work.alert !== "changed" && !page.work.continues_to;

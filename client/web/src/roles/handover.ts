@@ -45,12 +45,6 @@ export const usualEnd = ({ until = 0 }: Role, now: number): number => (until > n
 /** A break must not take time from the rota's next holder. */
 export const lentUntil = (role: Role, back: number): number => (role.next ? Math.min(back, role.until ?? back) : back);
 
-export const unreadReply = ({ last_reply }: Page): Message | undefined => (last_reply && isUnread(last_reply) ? last_reply : undefined);
-
-/** A page without a home finishes even if its answer is unread. */
-export const leftBehind = (pages: Page[]): Page[] =>
-  pages.filter((page) => page.work.open ?? (page.mine && !page.handed_on && unreadReply(page)));
-
 /** The roles for which the user answers these pages, which the rota may already have passed on. */
 export const rolesOf = (pages: Page[]): string[] =>
   pages.flatMap(({ addressed, as_cover, work }) =>
@@ -86,7 +80,8 @@ export function colleaguesAmong(directory: Directory[], own: Profile & { user: s
 /** The asker's last word, which the sheet shows whole, may be a typed thanks. Only the user can tell. */
 export function mayFinish(page: Page): boolean {
   const { last_reply: reply, unread = 0, work } = page;
-  const showsAll = !!reply && !reply.mine && !isBareForward(reply) && isPreviewWhole(reply) && unread === Number(isUnread(reply));
+  const showsAll =
+    !!reply && !reply.mine && !isBareForward(reply) && !reply.correction && isPreviewWhole(reply) && unread === Number(isUnread(reply));
   return work.side === "answerer" && offers(page, "finish") && showsAll;
 }
 

@@ -99,12 +99,12 @@ export function Home({ state, lists, update, onLock }: Props): VNode {
   function banner(alert: Alert): VNode | undefined {
     const [message, ...others] = alerting(lists, alert, current);
     if (!message) return undefined;
-    const Banner = current && message.page_key !== current ? Another : alert === "answer" || alert === "unseen" ? Awaiting : Troubled;
+    const Banner = current && message.page_key !== current ? Another : alert === "call" || alert === "changed" ? Troubled : Awaiting;
     return <Banner key={message.key} message={message} peers={peers} more={others.length} show={() => show(message)} />;
   }
-  const [answer, unseen, changed] = [banner("answer"), banner("unseen"), banner("changed")];
+  const [answer, unseen, correction, changed] = [banner("answer"), banner("unseen"), banner("correction"), banner("changed")];
   // The call button stays in view when another banner comes before its own.
-  const callee = !current && (answer ?? unseen ?? changed) ? alerting(lists, "call")[0]?.work?.call : undefined;
+  const callee = !current && (answer ?? unseen ?? correction ?? changed) ? alerting(lists, "call")[0]?.work?.call : undefined;
 
   function listPane(): VNode {
     const ways = { peers, show: enter({ list: view.list }), onBack: home };
@@ -182,6 +182,7 @@ export function Home({ state, lists, update, onLock }: Props): VNode {
         <Banners place={view} beside={callee?.phone && <CallPeer peer={callee} />}>
           {answer}
           {unseen}
+          {correction}
           {changed}
           {state.waiting_stat > 0 && <Unsent stat />}
           {banner("call")}

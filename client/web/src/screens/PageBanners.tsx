@@ -4,7 +4,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 
 import { CallPeer } from "../call/Call";
 import { endsInView, usePreviewed } from "../conversation/reading";
-import { Caution, LaterReport, Status } from "../conversation/Status";
+import { Caution, PageMarks, Status } from "../conversation/Status";
 import { isPage, type Message, offers, type Peer, versionOf } from "../device/api";
 import { type Answer, Answers } from "../page/Answers";
 import { capacityOf, counterpartOf, originOf } from "../page/heading";
@@ -25,21 +25,25 @@ interface Props {
 }
 
 function titleOf({ message, peers, more }: Props): string {
-  const { lane, mine, page_key } = message;
-  const noun = page_key ? "follow-up" : lane === "stat" ? "STAT" : "page";
+  const { lane, mine, page_key, work } = message;
+  const kind = page_key ? "follow-up" : lane === "stat" ? "STAT" : "page";
+  const noun = work?.owes_correction ? `Corrected ${kind}` : kind;
   return `${noun} ${mine ? "to" : "from"} ${distinctNames(peers)(counterpartOf(message, peers))}${more > 0 ? ` (1 of ${more + 1})` : ""}`;
 }
 
-/** Red means that the user has to call now. */
-const lookOf = ({ work }: Message): string => (work?.alert === "changed" ? "warning" : "overdue");
+/** Solid red is a STAT that awaits the user, and a red frame means that the user has to call now. */
+function lookOf({ work }: Message): string {
+  if (work?.alert === "answer" || work?.unseen) return "stat";
+  return work?.alert === "changed" || work?.owes_correction ? "warning" : "overdue";
+}
 
 /** Above a page's screen, a banner has neither a patient's text nor an action, so that only one patient is in view. */
 export function Another(props: Props): VNode {
   const { message, show } = props;
-  const awaited = message.work?.alert === "answer" || message.work?.unseen;
-  const title = `Another ${titleOf(props)}`;
+  const awaited = lookOf(message) === "stat" || message.work?.owes_correction;
+  const title = `Another ${titleOf(props).replace(/^C/, "c")}`;
   return (
-    <button type="button" class={`banner another ${awaited ? "stat" : lookOf(message)}`} data-brief={title} onClick={show}>
+    <button type="button" class={`banner another ${lookOf(message)}`} data-brief={title} onClick={show}>
       <span role="alert">
         <bdi>{title}</bdi> {!awaited && <Status of={message} />}
       </span>
@@ -52,6 +56,7 @@ export function Another(props: Props): VNode {
 export function Awaiting(props: Props): VNode {
   const { message, peers, show } = props;
   const { key } = message;
+  const heading = message.work?.heading;
   const action = useAction();
   const excerpt = useRef<HTMLParagraphElement>(null);
   usePreviewed(excerpt, message);
@@ -69,22 +74,22 @@ export function Awaiting(props: Props): VNode {
     const text = excerpt.current;
     return endsInView(text?.getBoundingClientRect(), text?.closest(".banner-list")?.getBoundingClientRect()).every(Boolean);
   }
-  const take = { label: "Take", act: () => action.run(() => ask("take", { key }).then(show)), primary: true };
-  const cant = { label: "Can't", act: () => action.run(() => ask("cant", { key })) };
+  const take = { label: "Take", act: () => action.run(() => ask("take", { key, heading }).then(show)), primary: true };
+  const cant = { label: "Can't", act: () => action.run(() => ask("cant", { key, heading })) };
   const partial = clipped || !isPreviewWhole(message) || message.has_later_report;
   const opening = (label: string): Answer => ({ label, act: show, harmless: true });
   const origin = originOf(message);
   const facts = [origin && message.caution?.code !== "written" && `Written ${moment(message.written)}`, origin, capacityOf(message, peers)];
-  const first = message.work?.unseen ? opening("Open") : partial ? opening("Read it all") : take;
+  const first = (message.work?.unseen ?? message.work?.owes_correction) ? opening("Open") : partial ? opening("Read it all") : take;
   return (
-    <div class="banner stat unanswered" data-brief={titleOf(props)}>
+    <div class={`banner unanswered ${lookOf(message)}`} data-brief={titleOf(props)}>
       <Icon name="bell" />
       <div class="words">
         <button type="button" onClick={show}>
           <bdi>{titleOf(props)}</bdi>
         </button>
         <p ref={excerpt} class="excerpt">
-          <LaterReport of={message} /> <Caution of={message} /> <bdi>{preview(message)}</bdi>
+          <PageMarks of={message} /> <Caution of={message} /> <bdi>{preview(message)}</bdi>
         </p>
         <small class="extra">
           <bdi>{facts.filter(Boolean).join(" · ")}</bdi> {message.status?.code !== "waiting" && <Status of={message} />}
@@ -101,6 +106,8 @@ export function Troubled(props: Props): VNode {
   const { message, peers, show } = props;
   const { key, mine } = message;
   const action = useAction();
+  const excerpt = useRef<HTMLParagraphElement>(null);
+  usePreviewed(excerpt, message);
   const title = `${mine ? "Your" : "The"} ${titleOf(props)}`;
   const changed = message.work?.alert === "changed";
   const calls = !changed && !needsSomebodyElse(message);
@@ -112,7 +119,7 @@ export function Troubled(props: Props): VNode {
         <button type="button" onClick={show}>
           <bdi>{title}</bdi> <Status of={message} />
         </button>
-        <p class="excerpt extra" dir="auto">
+        <p ref={excerpt} class="excerpt extra" dir="auto">
           {preview(message)}
         </p>
       </div>

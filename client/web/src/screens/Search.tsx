@@ -45,9 +45,13 @@ function ReplyHit({ reply, show }: { reply: Message; show: Show }): VNode {
           <bdi>{visible(reply.page_text ?? "")}</bdi>
         </Clipped>
         <span class="line detail">
-          <Clipped>
+          {(reply.heading ?? reply.crossed) ? (
             <ReplyPreview reply={reply} />
-          </Clipped>
+          ) : (
+            <Clipped>
+              <ReplyPreview reply={reply} />
+            </Clipped>
+          )}
           <time>{brief(reply.written)}</time>
         </span>
       </button>

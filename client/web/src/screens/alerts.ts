@@ -3,7 +3,14 @@ import type { Message, Overview, State, Work } from "../device/api";
 import type { Push } from "../platform/push";
 import { count } from "../text";
 
-export type Alert = NonNullable<Work["alert"]> | "unseen";
+export type Alert = NonNullable<Work["alert"]> | "unseen" | "correction";
+
+/** A correction that has to be opened has a banner of its own, unless it rings as a STAT. */
+function has({ alert, unseen, owes_correction }: Work, wanted: Alert): boolean | undefined {
+  if (wanted === "unseen") return unseen;
+  if (wanted === "correction") return owes_correction && alert !== "answer";
+  return alert === wanted;
+}
 
 /** The messages that have this alert, most pressing first. The page that is `open` needs no banner. */
 export function alerting(overview: Overview | undefined, alert: Alert, open?: number): Message[] {
@@ -12,7 +19,7 @@ export function alerting(overview: Overview | undefined, alert: Alert, open?: nu
     alert === "call"
       ? delayed.filter(({ work, page_key }) => !work && !pages.some((page) => page.key === page_key && page.work.alert === alert))
       : [];
-  return [...pages.filter(({ key, work }) => (alert === "unseen" ? work.unseen : work.alert === alert) && key !== open), ...followUps];
+  return [...pages.filter(({ key, work }) => has(work, alert) && key !== open), ...followUps];
 }
 
 /** Whether a STAT still needs its notification. */
@@ -34,7 +41,8 @@ export function lockedAlertsOf(overview: Overview | undefined, unread: number): 
   const alerts: LockedAlert[] = [];
   const stat = overview && hasStat(overview);
   if (stat) alerts.push({ text: "A STAT is waiting for you", look: "stat" });
-  if (alerting(overview, "changed").length > 0) alerts.push({ text: "A page of yours was withdrawn or corrected", look: "warning" });
+  if (alerting(overview, "changed").length + alerting(overview, "correction").length > 0)
+    alerts.push({ text: "A page of yours was withdrawn or corrected", look: "warning" });
   const urgent = !stat && overview && hasUrgent(overview) ? ", including urgent" : "";
   if (unread > 0) alerts.push({ text: count(unread, "unread message") + urgent, look: "calm" });
   return alerts;

@@ -44,6 +44,7 @@ export function toneOf(message: Message, listener: Listener, page?: Message): La
   const { lane, passed_by, work } = message;
   if (!isUnread(message) || work?.alert === "changed") return undefined;
   if (work?.alert === "answer" || work?.unseen) return "stat";
+  if (message.correction && page?.work?.owes_correction) return page.work.alert === "answer" ? "stat" : "urgent";
   if (message.forwarded_to && page?.work?.forwarded_by && page.work.alert === "answer") return undefined; // The STAT itself rings.
   if (page && lane === "routine" && areTogether(message, page)) return undefined; // The page itself rings.
   if (work && !work.open && !work.untaken) return undefined;

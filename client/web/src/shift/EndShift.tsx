@@ -5,7 +5,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import type { Directory, Peer, Role, State } from "../device/api";
 import { Choose } from "../page/Choose";
 import { commitFinishes } from "../page/finishing";
-import { addressOf, type Choices, colleaguesAmong, leftBehind, likelySuccessor, planOf, rolesOf, type Target } from "../roles/handover";
+import { addressOf, type Choices, colleaguesAmong, likelySuccessor, planOf, rolesOf, type Target } from "../roles/handover";
 import type { OwnRoles } from "../roles/held";
 import { obstacleOf, useReach } from "../roles/reach";
 import { ask, askOverview, refresh, useLoaded } from "../session";
@@ -52,7 +52,7 @@ export function EndShift({ state, own, onClose }: { state: State; own: OwnRoles;
   const action = useAction();
 
   const { value: [overview, drafts] = [] } = useLoaded(() => Promise.all([askOverview(), ask("drafts", {})]), []);
-  const pages = leftBehind(overview?.pages ?? []);
+  const pages = overview?.pages.filter(({ work }) => work.open) ?? [];
   const chats = [...new Set([...own.held.map(({ chat }) => chat), ...rolesOf(pages)])];
   const { value: [asked, roles = [], covers = [], found = []] = [] } = useLoaded(
     (): ReturnType<typeof askAround> => askAround(chats, state, roles),

@@ -5,9 +5,9 @@ import { useState } from "preact/hooks";
 import { isRole } from "../address";
 import { isUnread, type Peer, type Role } from "../device/api";
 import { Choose } from "../page/Choose";
-import { Priority } from "../page/PageRow";
+import { ReplyPreview, Subject } from "../page/PageRow";
 import { mayFinish, mayHold, type PageMove, type Plan, type Target, usualEnd } from "../roles/handover";
-import { ending, now, peerName, peerOf, personName, preview, senderName } from "../text";
+import { ending, now, peerName, peerOf, personName, preview } from "../text";
 import { Button } from "../ui/Button";
 import { Dialog } from "../ui/Dialog";
 
@@ -62,12 +62,12 @@ export function Moves({ roles, pages, colleagues, asks, lends, onChosen }: Props
       <li key={key}>
         <span class="lines">
           <span>
-            <Priority page={page} /> <bdi>{preview(page)}</bdi>
+            <Subject page={page} />
           </span>
           {reply && (isUnread(reply) || how === "rest" || mayFinish(page)) && (
             <span class="detail">
               {isUnread(reply) && <b>Unread: </b>}
-              <bdi>{reply.mine ? "You" : senderName(reply)}</bdi>: <bdi>{preview(reply)}</bdi>
+              <ReplyPreview reply={reply} />
             </span>
           )}
         </span>

@@ -1,7 +1,7 @@
 // Carries out a hand-over. Each step waits for the one before it, so a failure leaves the user on duty with all that has not gone.
 import type { Page, Peer } from "../device/api";
 import { explain } from "../errors";
-import { addressOf, failureOf, lentUntil, type PageMove, type Plan, unreadReply, usualEnd } from "../roles/handover";
+import { addressOf, failureOf, lentUntil, type PageMove, type Plan, usualEnd } from "../roles/handover";
 import { ask } from "../session";
 import { now, preview, shortened } from "../text";
 
@@ -17,11 +17,11 @@ const failure = (title: string, why: string): Error => new Error(`“${title}”
 
 async function carryOut({ page, how, to }: PageMove): Promise<void> {
   if (how === "finish") {
-    await ask("read", { chat: page.chat, keys: [unreadReply(page)?.key ?? page.key] });
-    await ask("finish", { key: page.key, version: page.work.version });
+    await ask("read", { chat: page.chat, keys: [page.last_reply?.key ?? page.key] });
+    await ask("finish", { key: page.key, version: page.work.version, heading: page.work.heading });
     undecided.set(page.id, { title: titleOf(page) });
   } else if (how === "forward" && to) {
-    const { message } = await ask("forward", { key: page.key, to: addressOf(to), hand_over: true });
+    const { message } = await ask("forward", { key: page.key, heading: page.work.heading, to: addressOf(to), hand_over: true });
     undecided.set(message.id, { title: titleOf(page), to });
   }
 }

@@ -4,7 +4,7 @@ import { test } from "node:test";
 
 import { load } from "./load.mjs";
 
-const { fitOnPage, newestThatFit, sequelsOf } = await load("conversation/album");
+const { sequelsOf } = await load("conversation/album");
 const { toneOf } = await load("screens/announcements");
 const photo = (key, more) => ({ key, from: "ann", photo: {}, text: "", written: 5000, lane: "routine", state: "new", ...more });
 
@@ -27,19 +27,8 @@ test("a page is the first even where a later photo has overtaken it", () => {
   assert.deepEqual([sequelsOf(all[0], all), sequelsOf(all[1], all)], [[], [all[0]]]);
 });
 
-test("a new page takes as many of the newest photos as fit", () => {
-  const kept = newestThatFit([..."ABCDE"].map((letter) => letter.repeat(400_000)));
-  assert.equal(kept.map(([letter]) => letter).join(""), "BCDE");
-  assert.deepEqual(newestThatFit([]), []);
-});
-
 test("a page's further photos do not ring, but a later one does", () => {
   const page = photo(1, { work: {} });
   assert.equal(toneOf(photo(2), { user: "ben" }, page), undefined);
   assert.equal(toneOf(photo(3, { written: 60_000 }), { user: "ben" }, page), "routine");
-});
-
-test("three of the largest photos fit among a page's replies, and four do not", () => {
-  const largest = (count) => Array(count).fill("A".repeat(400_000));
-  assert.deepEqual([fitOnPage(largest(3)), fitOnPage(largest(4))], [true, false]);
 });

@@ -31,6 +31,15 @@ test("a team's STAT that another member took keeps its banner and notification, 
   assert.equal(app.targetOf({ kind: "stat", at: at(10) }, overview(arrest)).message, arrest);
 });
 
+test("a correction that the user has to open has one banner, and rings as a STAT if the device says so", () => {
+  const correction = incoming({ key: 7, page_key: 6, state: "new", correction: true });
+  const owed = (alert) => incoming({ key: 6, lane: "stat", work: { open: true, owes_correction: true, alert } });
+  const banners = (page) => ["answer", "correction"].filter((alert) => app.alerting(overview(page), alert).length > 0);
+  assert.deepEqual([banners(owed("answer")), banners(owed())], [["answer"], ["correction"]]);
+  assert.deepEqual([app.toneOf(correction, {}, owed("answer")), app.toneOf(correction, {}, owed())], ["stat", "urgent"]);
+  assert.equal(app.lockedAlertsOf(overview(owed()), 0)[0].look, "warning");
+});
+
 test("an unread follow-up is urgent even if a routine reply came after it", () => {
   assert.equal(app.hasUrgent(overview(incoming({ unread: 2, urgent_reply: true, last_reply: incoming(), work: {} }))), true);
 });

@@ -62,3 +62,19 @@ test("a thread that is too long loses its oldest replies, and says so", () => {
   assert.match(carried[2], /: 2 ü .* \[the rest is left out]$/);
   assert.match(carried.at(-1), /K 4.2$/);
 });
+
+test("a text is carried with its earlier heading and with what it crossed, but without a photo of an earlier heading", () => {
+  const photo = { width: 1, height: 1 };
+  const replies = [
+    incoming({ text: "Give 40", photo, heading: { key: 1, text: "Bed 14: septic" } }),
+    outgoing({ text: page.text, photo, correction: true }),
+    incoming({ text: "Oxycodone 5 mg", crossed: { note: "Written before Alice Ng saw: RR 8" } }),
+  ];
+  assert.deepEqual(app.photosOf(thread({ replies })), []);
+  assert.deepEqual(lines({ replies }), [
+    "Me, 09:00: Bed 4: septic",
+    'Alice Ng, 09:00, before the correction of "Bed 14: septic": [photo] Give 40',
+    "Alice Ng, 09:00: Oxycodone 5 mg [Written before Alice Ng saw: RR 8]",
+    "[1 photo left out]",
+  ]);
+});

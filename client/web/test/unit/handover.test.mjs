@@ -79,15 +79,6 @@ test("only an answerer's page with one unread text that is shown whole can be fi
     assert.equal(fate(other, finish), "forward @tom");
 });
 
-test("an unread answer is handed over even if its page has finished", () => {
-  const finished = (key, members) => outgoing({ key, work: { finished: true }, last_reply: incoming({ state: "new" }), ...members });
-  const pages = [page(), finished(2), finished(3, { handed_on: true }), finished(4, { last_reply: incoming({ state: "read" }) })];
-  assert.deepEqual(
-    app.leftBehind(pages).map(({ key }) => key),
-    [1, 2],
-  );
-});
-
 test("a break takes no time from the rota's next holder", () => {
   assert.deepEqual(
     [at(19), at(21)].map((back) => app.lentUntil(MED, back)),

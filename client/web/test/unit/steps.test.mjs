@@ -64,6 +64,44 @@ test("a row shows trouble before an answer, and an answer before how far the pag
   assert.deepEqual([at(12), at(11, 54), at(9), at(9, 0, 1)].map(app.age), ["now", "6 min", "3 h", "Yesterday"]);
 });
 
+test("once somebody has responded, an asker chooses how a text rings, and Enter asks which", () => {
+  const ways = (page, draft) => app.waysOf(page, { promises: false, simple: true, ...draft });
+  assert.deepEqual(ways(asking({ starts_urgent: true })), { ways: ["quiet", "plain"] });
+  const taken = asking({ chooses_manner: true });
+  assert.deepEqual(ways(taken), { ways: ["quiet", "normal", "urgent"], question: "Choose below: Send, or Send urgently." });
+  assert.deepEqual(ways(taken, { promises: true }), ways(taken));
+  assert.ok(app.stepsOf(taken, false).more.includes("remind"));
+  assert.deepEqual([ways(asked()).ways, ways(asked(), { simple: false }).ways], [["plain", "finish"], []]);
+  assert.deepEqual(ways(asked(), { promises: true }).ways, ["take", "plain"]);
+});
+
+test("a text on an untracked or full page can only start a new page", () => {
+  const continues_to = { chat: "@marta" };
+  for (const page of [asked({ continues_to }), asking({ continues_to, chooses_manner: true, progress: { stage: "seen" } })]) {
+    assert.deepEqual(app.waysOf(page, { promises: true, simple: true }), { ways: ["page"] });
+    assert.equal(app.mayAnswerAndFinish(page), false);
+    assert.ok(!Object.values(app.stepsOf(page, false)).flat().includes("remind"));
+  }
+});
+
+test("a row keeps its status beside a crossed text, a text of an earlier heading, and any text of an untracked page", () => {
+  const line = (page) => app.standingOf(page, []);
+  const reply = (members) => incoming({ key: 2, text: "Give 40", state: "new", ...members });
+  const crossed = { note: "Written before Alice saw: RR 8", key: 3 };
+  for (const page of [
+    asking({}, { last_reply: reply({ heading: { key: 1, text: "Bed 4" } }) }),
+    asking({}, { last_reply: reply({ crossed }), status: { code: "unanswered", failed: true } }),
+    asking({}, { last_reply: outgoing({ crossed }), lane: "stat" }),
+    asking({ untracked: true, progress: { stage: "seen" } }, { last_reply: reply() }),
+  ]) {
+    const { reply, below, status } = line(page);
+    assert.deepEqual([reply, below, status], [undefined, page.last_reply, true]);
+  }
+  const correction = reply({ correction: true });
+  assert.equal(line(asked({}, { last_reply: correction, follow_up: correction })).reply, undefined);
+  assert.equal(line(asked({ owes_correction: true }, { last_reply: correction })).what, "Open the correction");
+});
+
 test("rows keep their places while pages leave or need less, but not when work arrives", () => {
   const [one, two, three] = [1, 2, 3].map((key) => asked({}, { key }));
   const keys = ({ mine, waiting }) => [mine, waiting].map((pages) => pages.map(({ key, left }) => (left ? -key : key)));

@@ -1,0 +1,30 @@
+// How the replies of a corrected page are arranged. The device says to which heading each text belongs.
+import type { Heading, Message, Page } from "../device/api";
+
+/** An earlier heading, and the key of the first reply that stands below it. */
+export type Divider = Heading & { before?: number };
+
+/**
+ * Orders the replies by heading, oldest first, so that a text that arrives late joins its own heading. A correction opens its
+ * section. An earlier heading that is not among the replies, such as the page's first, gets a divider.
+ */
+export function byHeading({ headings = [] }: Page, replies: Message[]): { replies: Message[]; dividers: Divider[] } {
+  function sectionOf({ key, correction, heading }: Message): number {
+    const place = headings.findIndex((earlier) => earlier.key === (correction ? key : heading?.key));
+    if (place >= 0) return place;
+    return heading && !correction ? -1 : headings.length;
+  }
+  const sorted = [...replies].sort(
+    (one, other) => sectionOf(one) - sectionOf(other) || Number(!!other.correction) - Number(!!one.correction),
+  );
+  const dividers = headings
+    .map((heading, place) => ({ ...heading, before: sorted.find((reply) => sectionOf(reply) >= place)?.key }))
+    .filter(({ key }) => !replies.some((reply) => reply.key === key));
+  return { replies: sorted, dividers };
+}
+
+/** The heading that the user saw when she began, if the page has been corrected since. */
+export function outdatedHeading({ headings = [], work }: Page, began?: number): Pick<Heading, "text"> | undefined {
+  if (began === undefined || work.heading === undefined || began === work.heading) return undefined;
+  return headings.find(({ key }) => key === began) ?? { text: "" };
+}
