@@ -232,7 +232,7 @@ test("a hand-over offers exactly the unfinished pages, rings once and not as a S
   await holder.page.getByLabel("I stay on duty").tap();
   await holder.page.getByRole("dialog").locator(".row", { hasText: "Sam Berg" }).tap();
   const offered = holder.page.getByRole("list", { name: "Pages for you" }).locator("li", { hasText: "To Sam Berg" });
-  assert.deepEqual(await offered.locator(".lines > :first-child > bdi").allTextContents(), [HURD, NEXT]);
+  assert.deepEqual(await offered.locator(".subject").allTextContents(), [HURD, NEXT]);
   await holder.tap("Hand over");
   for (const page of [HURD, NEXT]) {
     threads[page].push("Forwarded to Sam Berg.");
@@ -257,7 +257,7 @@ test("a hand-over offers exactly the unfinished pages, rings once and not as a S
 });
 
 test("a reopened page goes to the new holder, who forwards it, and everybody ends with the same pages", async () => {
-  await reply(lena, EYRE, "He is worse again", "Send and ask again");
+  await reply(lena, EYRE, "He is worse again", "Send urgently");
   await reads(successor, EYRE);
   await successor.tap("Forward");
   await successor.page.getByRole("searchbox").fill("Otto");

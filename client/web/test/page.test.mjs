@@ -34,7 +34,7 @@ test("an answer is not seen yet until its asker opens it, and Thanks ends the pa
   await ann.openPage("Bed 9");
   await ben.lists([]);
   await ann.field.fill("And tomorrow?");
-  await ann.button("Send and ask again").waitFor();
+  await ann.sees("this asks again");
   await ann.field.clear();
   await ann.audit();
   await ann.leave("Thanks");
@@ -229,7 +229,7 @@ test("a page that is not taken warns its sender, and a follow-up on a screen tha
     const { now } = Date;
     Date.now = () => now() + 6000;
   });
-  await ann.send("BP now 70");
+  await ann.send("BP now 70", undefined, "Send urgently");
   await ben.sees("BP now 70");
   // The page's timers run in order, so the app has looked at the screen several times by then.
   await ben.page.evaluate(() => new Promise((resolve) => setTimeout(resolve, 1500)));

@@ -156,7 +156,7 @@ test("a quiet text rings nobody and leaves the page done, and a search names a r
   assert.equal(await marta.page.evaluate(() => window.rings), 0);
 });
 
-test("Urgent nudges without a text, and Correct sends a new page that the old one's reader must confirm", async () => {
+test("Urgent nudges without a text, and Correct changes the page for a reader who has not taken it", async () => {
   await ana.openPage(BIRCH);
   await ana.page.getByRole("link", { name: `Call ${ROLE}` }).waitFor(); // Its holder has no number of her own.
   await check(ana, "own");
@@ -178,14 +178,10 @@ test("Urgent nudges without a text, and Correct sends a new page that the old on
   await ana.page.getByLabel("The whole page, corrected").fill(BIRCH.replace("14", "41"));
   await check(ana, "correct");
   await ana.choose("Send the correction");
-  await ana.shows([BIRCH.replace("14", "41")]);
-  await marta.openPage("Bed 14");
-  await marta.status("Bed 14", "Corrected");
+  const corrected = BIRCH.replace("14", "41");
+  await marta.openPage("Bed 41");
+  for (const phone of [ana, marta]) await phone.shows([corrected, "Please look at this page.", corrected]);
   await check(marta, "corrected");
-  await marta.tap("Show the correction");
-  await marta.sees("Corrects an earlier page");
-  await marta.openPage("Bed 14");
-  await marta.finish("I have seen this");
 });
 
 test("the reason for a Can't stands on the asker's row, and her next step is somebody else", async () => {
