@@ -176,8 +176,7 @@ bool wp_act_is_valid(const Wp__Act *act)
 {
     if (!reference_is_valid(act->page) || act->id.len != WP_UUID_SIZE || !wp_address_valid(act->person) ||
         (uint32_t)act->kind > WP_ACT_LEAVE || (uint32_t)act->manner >= WP_MANNERS ||
-        (uint32_t)act->passing >= WP_PASSINGS || act->n_seen > WP_PAGE_TEXTS_MAX ||
-        act->n_shown > WP_PAGE_TEXTS_MAX) {
+        (uint32_t)act->passing >= WP_PASSINGS || act->n_seen > WP_PAGE_TEXTS_MAX) {
         return false;
     }
     enum wp_manner manner = (enum wp_manner)act->manner;

@@ -38,7 +38,8 @@ static bool has_text(const struct wp_page_act *act)
     for (size_t i = 0; act->is_last && i < team.members.count; i++) {
         const char *member = wp_page_people_names(&team.members)[i];
         const struct wp_page_part *part = wp_part_find(&page->status, member);
-        act->is_last = strcmp(member, act->person) == 0 ||
+        bool has_hidden = page->head.rules->keeps_status && part && part->is_hidden;
+        act->is_last = strcmp(member, act->person) == 0 || has_hidden ||
                        (part && (part->state == WP_PART_DECLINED || part->side == WP_SIDE_ASKER));
     }
     return WP_OK;
@@ -55,7 +56,9 @@ int wp_page_act_complete(
     if (has_text(act) && act->kind != WP_ACT_FORWARD && holder) {
         act->target = holder->address;
     }
-    if (act->kind == WP_ACT_DECLINE && page->addressing->has_members) {
+    bool gives_up =
+        act->kind == WP_ACT_DECLINE || (act->kind == WP_ACT_HIDE && page->head.rules->keeps_status);
+    if (gives_up && page->addressing->has_members) {
         return last_decliner_check(page, world, act);
     }
     return WP_OK;
@@ -291,6 +294,9 @@ int wp_page_on_act(struct wp_page_run *run, const struct wp_page_event *event)
         WP_TRY(
             wp_page_record(run, (struct wp_step){WP_STEP_LINKED, .name = act->person, .link.tag = act->tag}));
         WP_TRY(wp_page_emit(run, (struct wp_page_effect){WP_DO_LINK_KEEP, .link = {*event, sending.number}}));
+    }
+    if (event->deed->is_unrecorded) {
+        return opening_note(run, act->person, in_turn);
     }
     WP_TRY(wp_page_record(run, wp_page_act_step(act)));
     if (act->kind == WP_ACT_LEAVE) {

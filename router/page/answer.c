@@ -8,7 +8,8 @@
  *    enough: the sender may be a machine, run an older release or have lost the phone.
  * 3. Only a device knows what was shown. Deliveries decide only for a device that cannot say, and for a page
  *    of feature level 3.
- * 4. If the page has a list, a forward's reader may take it, and so may anybody who has a page below STAT. */
+ * 4. If the page has a list, a forward's reader may take it. Below STAT, only acts answer or close a page
+ * that keeps its status. */
 #include "router/page/answer.h"
 
 #include "base/assert.h"
@@ -178,8 +179,12 @@ static bool has_only_notice(const struct wp_page *page, const struct wp_page_ans
     if (wp_page_is_stat(page) && copy->kind != WP_CONTACT_FORWARD) {
         return WP_OK; /* They answer under the ID of the resend. */
     }
+    bool bypasses_status = !wp_page_is_stat(page) && answer.kind != WP_ANSWER_UNOPENED;
+    if (bypasses_status && page->head.rules->keeps_status) {
+        return WP_OK;
+    }
     WP_TRY(wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_CONFIRM}));
-    if (!wp_page_is_stat(page) && answer.kind != WP_ANSWER_UNOPENED) {
+    if (bypasses_status) {
         WP_TRY(wp_page_leave(run, answer.person));
     }
     if (answer.kind == WP_ANSWER_DECLINE) {
@@ -228,6 +233,9 @@ int wp_page_on_resend_answered(struct wp_page_run *run, const struct wp_page_eve
 int wp_page_on_close(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page *page = run->page;
+    if (page->head.rules->keeps_status && !wp_page_is_stat(page)) {
+        return WP_OK; /* Its sender ends it with the act Done. */
+    }
     if (event->close.sender && page->is_home && !wp_page_is_stat(page)) {
         WP_TRY(wp_page_leave(run, event->close.sender));
     }

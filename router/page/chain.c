@@ -67,6 +67,7 @@ int wp_page_chain_replay(struct wp_page_chain *chain, const struct wp_step *step
     case WP_STEP_CHOICE:
         return choice_add(chain, step);
     case WP_STEP_COVER:
+        chain->desk_rounds |= (uint64_t)step->cover.is_desk << (chain->cover_count + 1) % 64;
         return round_add(chain, step);
     case WP_STEP_REPORT:
         return report_add(chain, step);

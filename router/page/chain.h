@@ -34,6 +34,7 @@ struct wp_page_chain {
     uint32_t report_count, report_capacity;
     uint32_t awaited;       /* Reports in this round; UINT32_MAX until the cover's shard has replied. */
     int32_t shards_missing; /* Shards of the team's members, or of the role's holders, yet to answer. */
+    uint64_t desk_rounds;   /* A bit for each round whose WP_STEP_COVER has `is_desk`. */
     uint8_t best;           /* The highest ability that was ever reported in this round. */
     uint8_t skipped;        /* Covers who could never answer. */
     uint8_t stage;          /* The highest enum wp_cover_kind of any round. */

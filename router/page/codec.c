@@ -4,7 +4,8 @@
  *
  * 1. The meaning of `value` depends on the kind of step, as the table `kinds` says.
  * 2. `device` also carries a forwarder, a ring's cause, an act's target, and a call's `missed`.
- * 3. `round` also carries `inherits_alarm`. For a STAT, `as_notice` carries `unreached`.
+ * 3. `round` also carries `inherits_alarm`. For a STAT, `as_notice` carries `unreached`. `seen` also
+ *    carries `recall_s`.
  * 4. A signal is a stored Step too. In a signal, COVER and the kinds of `people_signals` stand for calls, and
  *    HELD only brings the text. */
 #include "router/page/codec.h"
@@ -17,6 +18,7 @@
 #include "proto/ring.h"
 
 #define STORED(kind) WP__STEP__KIND__##kind
+#define DESK_BIT 8 /* Of a cover's `value`. */
 
 /* The member of a step that `value` holds. */
 enum value {
@@ -299,7 +301,7 @@ static int32_t value_encode(const struct wp_step *step)
     case PLAN:
         return (int32_t)step->plan.delay_s;
     case COVER:
-        return (int32_t)step->cover.kind;
+        return (int32_t)step->cover.kind | step->cover.is_desk << DESK_BIT;
     case START:
         return (int32_t)step->start.deadline_s;
     case INHERIT:
@@ -364,8 +366,9 @@ static bool value_decode(const Wp__Step *stored, struct wp_step *step)
         step->plan.delay_s = (uint32_t)value;
         return true;
     case COVER:
-        step->cover.kind = (enum wp_cover_kind)value;
-        return value >= WP_COVER_NAMED && value < WP_COVER_KINDS;
+        step->cover.kind = (enum wp_cover_kind)(value & UINT8_MAX);
+        step->cover.is_desk = value >> DESK_BIT & 1;
+        return ((uint32_t)value & ~(1U << DESK_BIT)) < WP_COVER_KINDS;
     case START:
         step->start.deadline_s = (uint32_t)value;
         return true;
@@ -395,6 +398,7 @@ static bool value_decode(const Wp__Step *stored, struct wp_step *step)
         return value >= WP_FORWARD_TAKEN && value < WP_FORWARD_ENDS;
     case LINK:
         step->link.tag = (uint32_t)value;
+        step->recall_s = (uint32_t)stored->seen;
         return true;
     case ROLE:
         step->role.generation = (uint32_t)value;
@@ -433,6 +437,8 @@ Wp__Step wp_step_encode(const struct wp_step *step)
         stored.device = wp_lend_text(step->ring_cause);
     } else if (step->kind == WP_STEP_INHERITED) {
         stored.round = step->inherits_alarm;
+    } else if (step->kind == WP_STEP_LINK_RECALLED) {
+        stored.seen = step->recall_s;
     } else if (step->kind == WP_STEP_ACT) {
         stored.seen = step->seen;
         stored.crossed = step->crossing.crossed;

@@ -91,6 +91,37 @@ struct wp_step wp_page_act_step(const struct wp_page_act *act)
             .deadline_s = MIN(act->deadline_s, DEADLINE_S_MAX) & DEADLINE_S_MAX}};
 }
 
+static bool part_is_same(const struct wp_page_part *a, const struct wp_page_part *b)
+{
+    return strcmp(a->name, b->name) == 0 && a->state == b->state && a->seen == b->seen &&
+           a->opened_ms == b->opened_ms && a->has_opened == b->has_opened && a->has_taken == b->has_taken &&
+           a->is_hidden == b->is_hidden && a->owes_thanks == b->owes_thanks &&
+           a->owes_correction == b->owes_correction && wp_part_is_pending(a) == wp_part_is_pending(b);
+}
+
+bool wp_page_act_is_idle(const struct wp_page *page, const struct wp_page_act *act)
+{
+    const struct wp_page_status *status = &page->status;
+    struct wp_page_part parts[WP_PAGE_PARTS_MAX];
+    struct wp_page_text texts[WP_PAGE_TEXTS_MAX];
+    struct wp_page_status after = *status;
+    after.parts = parts;
+    after.texts = texts;
+    after.part_capacity = WP_PAGE_PARTS_MAX;
+    for (uint32_t i = 0; i < status->part_count; i++) {
+        parts[i] = status->parts[i];
+    }
+    for (uint32_t i = 0; i < status->text_count; i++) {
+        texts[i] = status->texts[i];
+    }
+    wp_page_status_apply(&after, act);
+    bool is_idle = after.part_count == status->part_count && after.is_ended == status->is_ended;
+    for (uint32_t i = 0; is_idle && i < status->part_count; i++) {
+        is_idle = part_is_same(&parts[i], &status->parts[i]);
+    }
+    return is_idle;
+}
+
 [[nodiscard]] static int act_replay(struct wp_page *page, const struct wp_step *step)
 {
     struct wp_page_act act = {.kind = step->act.kind,
@@ -135,14 +166,21 @@ struct wp_step wp_page_act_step(const struct wp_page_act *act)
         }
         return fact_apply(page, WP_ACT_DECLINE, step);
     }
+    if (reason == WP_LISTED_LEFT) {
+        return WP_OK;
+    }
     page->status_revision++; /* The person lacks the status. */
     const struct wp_listed *listed = wp_page_list_find(&page->list, step->name);
     if ((reason != WP_LISTED_GIVEN && reason != WP_LISTED_COVER) || (part && part->is_holder) ||
         listed->is_given || listed->has_taken) {
         return WP_OK;
     }
+    bool is_desk = page->chain.stage >= WP_COVER_FALLBACK;
+    if (page->head.rules->keeps_status) {
+        is_desk = page->chain.desk_rounds >> step->round % 64 & 1;
+    }
     const struct wp_page_act ask = {WP_ACT_ASK, .person = step->name, .time_ms = step->time_ms,
-        .is_desk = wp_page_is_stat(page) && page->chain.stage >= WP_COVER_FALLBACK};
+        .is_desk = wp_page_is_stat(page) && is_desk};
     return act_apply(page, &ask);
 }
 
@@ -251,7 +289,7 @@ int wp_page_decision_replay(struct wp_page *page, const struct wp_step *step)
     case WP_STEP_LINK_RECALLED:
         return act_apply(page,
             &(struct wp_page_act){WP_ACT_RECALL, .target = wp_page_reader_asked_again(page, step->link.tag),
-                .time_ms = step->time_ms, .tag = step->link.tag});
+                .time_ms = step->time_ms, .tag = step->link.tag, .deadline_s = step->recall_s});
     case WP_STEP_FOLLOW_ENDED:
         page->timer.asked_ms = 0;
         return WP_OK;

@@ -13,6 +13,8 @@
 [[nodiscard]] int wp_page_decision_replay(struct wp_page *page, const struct wp_step *step);
 /* The step that records the act. The act's text is the last link. */
 struct wp_step wp_page_act_step(const struct wp_page_act *act);
+/* Whether the act, which has no text, would leave every part as it is. */
+bool wp_page_act_is_idle(const struct wp_page *page, const struct wp_page_act *act);
 
 /* Whether the page is of a kind that its home decides. Every shard can tell that. */
 bool wp_page_can_be_decided(const struct wp_page *page);

@@ -67,6 +67,12 @@ static bool is_unreached_stat(const struct wp_page *page)
            !page->first_reached && page->chain.skipped == page->chain.cover_count;
 }
 
+static bool is_desk(const struct wp_page_world *world, const char *address)
+{
+    return strcmp(address, world->last_resort) == 0 ||
+           (world->fallback.address && strcmp(address, world->fallback.address) == 0);
+}
+
 [[nodiscard]] static int round_begin(struct wp_page_run *run, struct wp_page_successor next)
 {
     const struct wp_page *page = run->page;
@@ -82,6 +88,7 @@ static bool is_unreached_stat(const struct wp_page *page)
     if (page->head.rules->reroutes) {
         cover.cover.kind = next.kind;
     }
+    cover.cover.is_desk = page->head.rules->keeps_status && is_desk(run->world, next.target.address);
     WP_ASSERT(page->chain.cover_count < UINT8_MAX);
     WP_TRY(wp_page_record(run, cover));
     if (page->head.rules->detects_vacancy) {

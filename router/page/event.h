@@ -108,7 +108,8 @@ struct wp_page_deed {
     struct wp_page_people sent_to;    /* Addresses that the writer has served. */
     const Wp__RecordLink *enclosures; /* For the act's newcomer. */
     size_t enclosure_count;
-    uint64_t enclosed; /* A bit for each link that is among them. */
+    uint64_t enclosed;  /* A bit for each link that is among them. */
+    bool is_unrecorded; /* The act would change nothing, and the page has too many acts to record it. */
 };
 
 struct wp_page_event {

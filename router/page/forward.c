@@ -127,8 +127,8 @@ int wp_page_on_forward(struct wp_page_run *run, const struct wp_page_event *even
 {
     const struct wp_page *page = run->page;
     const char *reader = event->forward.to, *forwarder = event->forward.by;
-    if (!(page->head.alert_order || wp_page_has_list(page)) || !may_forward(run, event) ||
-        !wp_page_can_be_party(page, reader)) {
+    if (page->head.rules->keeps_status || !(page->head.alert_order || wp_page_has_list(page)) ||
+        !may_forward(run, event) || !wp_page_can_be_party(page, reader)) {
         return WP_OK;
     }
     WP_TRY(wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_CONFIRM}));

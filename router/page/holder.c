@@ -9,7 +9,9 @@
  * 3. A holder has a part and gets the page's replies, and so must get the page. For a holder who has signed
  *    out, or otherwise awaits a device, a notice with the text waits under the mailbox key. That notice
  *    reaches nobody yet, so the page still goes to the steps. A step's person has no part beforehand, and is
- *    skipped. */
+ *    skipped.
+ * 4. From level 7, a new holder gets a person's page even if the former holder's opening has just ended it.
+ */
 #include "router/page/holder.h"
 
 #include "base/error.h"
@@ -104,7 +106,8 @@ int wp_page_on_message_turn(struct wp_page_run *run, const struct wp_page_event 
     if (awaits_device(run, &user) && event->turn.call.round > 0) {
         return refusal_record(run, event, WP_E_NO_DEVICE);
     }
-    if (awaits_device(run, &user) || event->turn.call.reason == WP_CALL_AFTER_END) {
+    if (awaits_device(run, &user) || event->turn.call.reason == WP_CALL_AFTER_END ||
+        (event->turn.call.as_notice && wp_page_owes_holder(page))) {
         return notice_give(run, person);
     }
     if (event->turn.call.as_notice) {

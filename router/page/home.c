@@ -176,6 +176,9 @@ int wp_page_leave(struct wp_page_run *run, const char *person)
 {
     const struct wp_page *page = run->page;
     const struct wp_step step = {WP_STEP_ACT, .name = person, .act.kind = WP_ACT_LEAVE};
+    if (page->head.rules->keeps_status) {
+        return WP_OK;
+    }
     if (!page->is_home && wp_page_can_be_decided(page)) {
         return wp_page_report(run, step);
     }

@@ -170,6 +170,9 @@ int wp_page_link_refusal(
     if (is_recalled || !wp_page_has_list(page) || !wp_page_admits(page, world, event->link.writer)) {
         return WP_E_NOT_FOUND;
     }
+    if (page->head.rules->keeps_status && !is_report(page, event->link.writer)) {
+        return WP_E_NOT_FOUND;
+    }
     if (page->list.link_count == WP_PAGE_LINKS_MAX) {
         return WP_E_FULL;
     }
@@ -259,8 +262,11 @@ static const char *note_reader(const struct wp_page *page, uint32_t number)
     const struct wp_link *link = &run->page->list.links[number];
     const struct wp_step undone = {WP_STEP_FORWARD_ENDED, .name = note_reader(run->page, number),
         .forwarder = link->writer, .forward_end.reason = WP_FORWARD_UNDONE};
-    WP_TRY(wp_page_record(
-        run, (struct wp_step){WP_STEP_LINK_RECALLED, .name = link->writer, .link.tag = link->tag}));
+    struct wp_step recalled = {WP_STEP_LINK_RECALLED, .name = link->writer, .link.tag = link->tag};
+    if (run->page->head.rules->keeps_status) {
+        recalled.recall_s = run->world->urgent_deadline_s;
+    }
+    WP_TRY(wp_page_record(run, recalled));
     if (!undone.name) {
         return WP_OK;
     }
@@ -386,7 +392,8 @@ static const char *text_missed_by(const struct wp_page *page, uint32_t number)
 {
     const struct wp_page_status *status = &page->status;
     uint32_t index = wp_text_index(status, page->list.links[number].tag);
-    if (index == status->text_count || status->texts[index].is_seen || wp_page_status_is_escalating(status)) {
+    if (index == status->text_count || !wp_text_is_pending(&status->texts[index]) ||
+        wp_page_status_is_escalating(status)) {
         return NULL;
     }
     const struct wp_page_part *awaited = wp_text_awaited(status, index);
@@ -439,13 +446,16 @@ int wp_page_on_listed(struct wp_page_run *run, const struct wp_page_event *event
         return WP_OK;
     }
     const struct wp_listed *listed = wp_page_list_find(&run->page->list, event->step.name);
+    if (event->step.listed.reason == WP_LISTED_LEFT && !listed->is_given) {
+        return WP_OK;
+    }
     bool has_links =
         event->step.listed.reason == WP_LISTED_COVER && wp_page_is_listed(run->page, run->world, listed);
     WP_TRY(wp_page_record(run, event->step));
     if (event->step.listed.reason == WP_LISTED_EXCUSED) {
         return wp_page_climb_decline(run, event->step.name, wp_page_all_declined(run));
     }
-    if (has_links) {
+    if (has_links || event->step.listed.reason == WP_LISTED_LEFT) {
         return WP_OK;
     }
     return wp_page_links_send(run, event->step.name, 0);
@@ -483,11 +493,16 @@ int wp_page_contacts_list(struct wp_page_run *run, const struct wp_page_event *e
             continue;
         }
         /* A member's place on the list ends with the membership, and a cover's does not. */
-        bool is_repeat = was_given(run, contact);
+        const struct wp_party *party = wp_party_of(&page->parties, contact);
+        bool has_rejoined = page->head.rules->keeps_status && party->removed && contact->round > 0;
+        bool is_repeat = was_given(run, contact) && !has_rejoined;
         if (is_repeat && !(page->addressing->has_members && contact->kind == WP_CONTACT_COVER_NOTICE)) {
             continue;
         }
-        struct wp_step step = {WP_STEP_LISTED, .name = wp_party_of(&page->parties, contact)->name};
+        struct wp_step step = {WP_STEP_LISTED, .name = party->name};
+        if (page->head.rules->keeps_status) {
+            step.round = contact->round;
+        }
         if (event->kind == WP_ON_READER_OFFERED && event->turn.call.reason == WP_CALL_LATER_REPORT) {
             step.listed.reason = WP_LISTED_LATER;
         } else if (is_repeat) {

@@ -12,6 +12,7 @@
 #include "base/buffer.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "proto/page/query.h"
 
 static struct wp_listed *listed_find(const struct wp_page_list *list, const char *person)
 {
@@ -43,6 +44,10 @@ static struct wp_listed *listed_find(const struct wp_page_list *list, const char
         listed->is_excused = true;
         return WP_OK;
     }
+    if (step->listed.reason == WP_LISTED_LEFT) {
+        listed->has_left = true;
+        return WP_OK;
+    }
     listed->since_ms = step->time_ms;
     if (step->listed.reason == WP_LISTED_MEMBER) {
         listed->is_member = true;
@@ -50,8 +55,22 @@ static struct wp_listed *listed_find(const struct wp_page_list *list, const char
         listed->has_earlier = true;
     } else {
         listed->is_given = true;
+        listed->has_left = false;
     }
     listed->is_responsible = listed->is_responsible || step->listed.reason == WP_LISTED_HOLDER;
+    return WP_OK;
+}
+
+int wp_page_list_act_replay(struct wp_page_list *list, const struct wp_step *step)
+{
+    if (!wp_act_needs_part(step->act.kind) || step->act.kind == WP_ACT_HIDE) {
+        return WP_OK;
+    }
+    bool is_new = !listed_find(list, step->name);
+    struct wp_listed *listed;
+    WP_TRY(listed_get(list, step, &listed));
+    listed->is_member = listed->is_member || is_new;
+    listed->has_acted = true;
     return WP_OK;
 }
 

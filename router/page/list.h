@@ -20,6 +20,8 @@ struct wp_listed {
     bool has_taken;        /* The person is on the list for having taken the page. */
     bool is_member;        /* The person is on the list while in the addressed team. */
     bool has_earlier;      /* The person is on the list for having an earlier report. */
+    bool has_left;         /* The person was given the page in a covering team, and has left that team. */
+    bool has_acted;        /* The person has done more than open or hide the page. */
     bool is_relieved;      /* Somebody has taken this person's forward. */
     bool is_responsible; /* The person has taken the page or holds its role, and nobody has relieved them. */
     bool is_excused;     /* The person has declined the STAT, or the page that climbs. */
@@ -59,6 +61,8 @@ struct wp_page_list {
 /* Applies a recorded step. `is_escalating`: the page is an open STAT. Returns WP_OK or WP_E_NOMEM. */
 [[nodiscard]] int wp_page_list_replay(
     struct wp_page_list *list, const struct wp_step *step, bool is_escalating);
+/* The same for a person's act on a page that keeps its status. A member of a large team is listed by it. */
+[[nodiscard]] int wp_page_list_act_replay(struct wp_page_list *list, const struct wp_step *step);
 /* Applies the recorded end of a forward whose recall has left the reader without a part in the status. The
  * reader's Take no longer counts. `forwarder_state` is that of the forwarder's part. */
 void wp_page_list_take_undo(

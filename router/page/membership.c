@@ -7,7 +7,8 @@
  * 3. An overdue STAT that is older than wp_page_world.ring_ms rings for nobody new.
  * 4. A page below STAT follows its own address while nobody has opened it, for WP_PAGE_FOLLOW_MS. The new
  *    people get it as a notice with the text, because the sender must get no second final receipt.
- * 5. A person's decided page follows its role for as long as the status says so, even if it was opened. */
+ * 5. A person's decided page follows its role for as long as the status says so, even if it was opened.
+ * 6. From level 7, the home learns who has left a covering team, even after the page has ended (people.c). */
 #include "router/page/membership.h"
 
 #include <string.h>
@@ -72,8 +73,9 @@ static bool has_aged(const struct wp_page_run *run)
 
 int wp_page_on_team_changed(struct wp_page_run *run, const struct wp_page_event *event)
 {
-    const struct wp_page_call *as_cover;
-    if (!follows_address(run, event->team.address, &as_cover) ||
+    const struct wp_page_call *as_cover = wp_page_call_find(run->page, event->team.address);
+    bool leaves_cover = as_cover && !event->team.joined && run->page->head.rules->keeps_status;
+    if (!(leaves_cover || follows_address(run, event->team.address, &as_cover)) ||
         named_ms(run->page, as_cover) < event->team.created_ms || (event->team.joined && has_aged(run))) {
         return WP_OK;
     }
@@ -187,6 +189,23 @@ int wp_page_on_add_people(struct wp_page_run *run, const struct wp_page_event *e
     return WP_OK;
 }
 
+/* Reports those who have left a covering team, unless they have the page in another turn or have declined it.
+ */
+[[nodiscard]] static int leavers_report(struct wp_page_run *run, struct wp_page_people leavers)
+{
+    const struct wp_page *page = run->page;
+    for (size_t i = 0; i < leavers.count; i++) {
+        const char *person = wp_page_people_names(&leavers)[i];
+        const struct wp_party *party = wp_party_find(&page->parties, person);
+        if (party->removed && !party->declined && !wp_party_turn_find(&page->parties, person)) {
+            const struct wp_step left = {WP_STEP_LISTED, .name = person, .listed.reason = WP_LISTED_LEFT};
+            WP_TRY(wp_page_send(
+                run, page->head.address, (struct wp_page_event){WP_ON_STEP, .step = left}, false));
+        }
+    }
+    return WP_OK;
+}
+
 int wp_page_on_remove_people(struct wp_page_run *run, const struct wp_page_event *event)
 {
     char *const *people = wp_page_people_names(&event->people.list);
@@ -199,5 +218,9 @@ int wp_page_on_remove_people(struct wp_page_run *run, const struct wp_page_event
             run, (struct wp_step){WP_STEP_REMOVED, .name = people[i], .round = event->people.call.round}));
         WP_TRY(wp_page_review_later(run, NULL));
     }
-    return WP_OK;
+    if (!run->page->head.rules->keeps_status || event->people.call.round == 0 ||
+        !wp_page_addressing_of(event->people.call.address)->has_members) {
+        return WP_OK;
+    }
+    return leavers_report(run, event->people.list);
 }

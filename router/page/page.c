@@ -3,7 +3,8 @@
  * the laboratory has sent a correction. Whichever handler adds Dee, she must get the correction too.
  *
  * 1. A superseded page passes on each new reader and owner to the later page.
- * 2. An ended page ignores another shard's calls and changes of membership, unless the page is only ROUTED.
+ * 2. An ended page ignores another shard's calls and changes of membership, unless the page is only ROUTED
+ *    or a leaver's reading has to end.
  * 3. A shard that is called for covers joins the home first, and so learns the outcome.
  * 4. Whoever is given the page is reported to the home's list.
  * 5. Any signal can bring the text, which then goes to the people who have only a notice. */
@@ -208,12 +209,15 @@ static bool has_warned(const struct wp_page *page)
     const struct wp_page *page = run->page;
     uint32_t contact_count = page->parties.contact_count;
     bool was_unqueued = page->is_home && wp_page_follows_unopened(page) && wp_page_not_yet_queued(page);
-    bool had_warned = has_warned(page);
+    bool had_warned = has_warned(page), was_open = wp_page_open(page->state);
     WP_TRY(handlers[event->kind](run, event));
     WP_TRY(wp_page_contacts_list(run, event, contact_count));
     WP_TRY(wp_page_contacts_check(run, contact_count));
     if (!had_warned && has_warned(page) && page->head.warns_sender) {
         WP_TRY(wp_page_sender_check(run, ""));
+    }
+    if (was_open && wp_page_owes_holder(page)) {
+        WP_TRY(wp_page_holders_serve(run));
     }
     if (was_unqueued && !wp_page_not_yet_queued(page)) {
         return wp_page_raise(run, (struct wp_page_event){.kind = WP_ON_HOLDER_REVIEW});
@@ -228,7 +232,8 @@ int wp_page_handle(struct wp_page *page, const struct wp_page_world *world, cons
     struct wp_page_run run = {.page = page, .world = world, .effects = effects};
     if (event->from_peer && names_people(event)) {
         /* A delivery to one member ends a team's routing, but the other members still need the message. */
-        if (!wp_page_open(page->state) && page->state != WP_PAGE_ROUTED) {
+        bool ends_reading = event->kind == WP_ON_REMOVE_PEOPLE && page->head.rules->keeps_status;
+        if (!wp_page_open(page->state) && page->state != WP_PAGE_ROUTED && !ends_reading) {
             return WP_OK;
         }
         WP_TRY(on_text(&run, event));

@@ -4,7 +4,8 @@
  *
  * 1. A member counts while in the team, and a forward's reader until the forward is undone.
  *    On a decided page, that also holds for a reader who has taken the forward.
- * 2. Everybody else stays on the list as long as the page is kept. */
+ * 2. From level 7, somebody who leaves a covering team without having acted gets no further text.
+ * 3. Everybody else stays on the list as long as the page is kept. */
 #include "router/page/people.h"
 
 #include <xxhash.h>
@@ -51,7 +52,10 @@ bool wp_page_is_listed_directly(
     if (!listed->name) {
         return false;
     }
-    return listed->is_given || listed->has_taken || wp_page_list_forward(&page->list, listed->name) ||
+    const struct wp_page_part *part = wp_part_find(&page->status, listed->name);
+    bool is_cut_off = listed->has_left && !listed->has_acted && !(part && part->is_holder);
+    return (listed->is_given && !is_cut_off) || listed->has_taken ||
+           wp_page_list_forward(&page->list, listed->name) ||
            (listed->is_member && wp_page_is_at_address(page, world, listed->name));
 }
 
@@ -65,8 +69,11 @@ bool wp_page_admits(const struct wp_page *page, const struct wp_page_world *worl
     }
     /* The report of a new holder's shard may still be on its way. */
     bool is_holder = page->chain.holder && strcmp(page->chain.holder, person) == 0;
-    return strcmp(page->head.sender, person) == 0 || is_holder ||
-           wp_page_is_listed(page, world, wp_page_list_find(&page->list, person)) ||
+    const struct wp_listed *listed = wp_page_list_find(&page->list, person);
+    const struct wp_page_part *part = wp_part_find(&page->status, person);
+    bool is_still_asked = listed->has_left && part && wp_part_is_open(part);
+    return strcmp(page->head.sender, person) == 0 || is_holder || is_still_asked ||
+           wp_page_is_listed(page, world, listed) ||
            (page->addressing->has_members && wp_page_is_at_address(page, world, person));
 }
 

@@ -165,7 +165,7 @@ static const struct wp_party_contact *turn_unserved(const struct wp_page_run *ru
 {
     const struct wp_page *page = run->page;
     const struct wp_party_contact *turn = wp_party_turn_find(&page->parties, person);
-    if (!turn || !(wp_page_is_stat(page) || is_served_below_stat(page, turn)) || !wp_page_open(page->state)) {
+    if (!turn || !(wp_page_is_stat(page) || is_served_below_stat(page, turn))) {
         return NULL;
     }
     const struct wp_page_user user = wp_page_user_find(run, person);
@@ -280,7 +280,7 @@ int wp_page_on_review_party(struct wp_page_run *run, const struct wp_page_event 
     const char *person = event->party.person;
     WP_TRY(kept_part_release(run, person));
     const struct wp_party_contact *turn = turn_unserved(run, person);
-    if (!turn) {
+    if (!turn || !wp_page_open(run->page->state)) {
         return wp_page_text_request(run, person, NULL);
     }
     if (run->page->head.resendable && turn->round == 0 && delivered_ms(run, person) == 0 &&
@@ -293,10 +293,24 @@ int wp_page_on_review_party(struct wp_page_run *run, const struct wp_page_event 
 int wp_page_on_notice_turn(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_party_contact *turn = turn_unserved(run, event->party.person);
-    if (!turn) {
+    if (!turn || !wp_page_open(run->page->state)) {
         return WP_OK;
     }
     return notice_offer(run, turn);
+}
+
+int wp_page_holders_serve(struct wp_page_run *run)
+{
+    const struct wp_parties *parties = &run->page->parties;
+    for (uint32_t i = 0; i < parties->count; i++) {
+        const struct wp_party_contact *turn = turn_unserved(run, parties->items[i].name);
+        if (turn && turn->kind == WP_CONTACT_ADDED) {
+            const struct wp_page_call call = {.named_ms = turn->time_ms, .reason = WP_CALL_AFTER_END};
+            WP_TRY(wp_page_raise(
+                run, (struct wp_page_event){WP_ON_MESSAGE_TURN, .turn = {call, parties->items[i].name}}));
+        }
+    }
+    return WP_OK;
 }
 
 int wp_page_resends_expire(struct wp_page_run *run)

@@ -8,6 +8,8 @@
 [[nodiscard]] int wp_page_party_add(struct wp_page_run *run, const char *person);
 /* Reports to the home what this shard's parties can do, if that has changed. */
 [[nodiscard]] int wp_page_ability_report(struct wp_page_run *run);
+/* The page has just ended. Gives it to the new holders on this shard who have neither text nor notice. */
+[[nodiscard]] int wp_page_holders_serve(struct wp_page_run *run);
 /* Ends the wait for resends. Those for whom none has come get a notice. */
 [[nodiscard]] int wp_page_resends_expire(struct wp_page_run *run);
 

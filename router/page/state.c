@@ -274,6 +274,10 @@ static void peer_mark(struct wp_page *page, uint32_t shard)
         const struct wp_step listed = {WP_STEP_LISTED, .time_ms = step->time_ms, .name = step->name};
         return wp_page_list_replay(&page->list, &listed, false);
     }
+    if (step->kind == WP_STEP_ACT && page->head.rules->keeps_status &&
+        strcmp(step->name, page->head.sender) != 0) {
+        return wp_page_list_act_replay(&page->list, step);
+    }
     WP_TRY(wp_page_list_replay(&page->list, step, wp_page_is_stat(page) && wp_page_open(page->state)));
     if (step->kind == WP_STEP_LISTED && step->listed.reason == WP_LISTED_MEMBER) {
         /* The shard of a member who is listed later has joined first. */
@@ -367,7 +371,7 @@ uint64_t wp_page_follow_up_due_ms(const struct wp_page *page, uint32_t number)
     if (!text || !wp_page_is_decided(page)) {
         return page->list.links[number].due_ms;
     }
-    if (text->is_seen || text->is_late) {
+    if (!wp_text_is_pending(text) || text->is_late) {
         return text->time_ms;
     }
     return UINT64_MAX;

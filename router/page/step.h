@@ -53,7 +53,7 @@ enum wp_page_step_kind {
     WP_STEP_KEPT_FOR_HOLDER, /* A notice waits for the next device of `name`. The home records this too. */
 
     /* The list (list.h), at the home. The shard of a forward's reader also records that forward. */
-    WP_STEP_LISTED,           /* `name` has the page, for the reason in `listed`. */
+    WP_STEP_LISTED,           /* `name` has the page since `round`, for the reason in `listed`. */
     WP_STEP_FORWARD_OWED,     /* `name` has until the deadline `start` to take the `forwarder`'s forward. */
     WP_STEP_FORWARD_ENDED,    /* That forward is no longer owed, for the reason in `forward_end`. */
     WP_STEP_FORWARD_RETURNED, /* Only a signal to the `forwarder`'s shard: `name` has not taken the page. */
@@ -62,7 +62,8 @@ enum wp_page_step_kind {
     WP_STEP_FOLLOW_UP_DUE, /* The deadline of `link` has passed. `name` has not opened it; empty: all is well.
                             */
     WP_STEP_LINK_OPENED,   /* `name` has opened `link`. */
-    WP_STEP_LINK_RECALLED, /* The writer `name` has taken `link` back. */
+    WP_STEP_LINK_RECALLED, /* The writer `name` has taken `link` back. Whoever has opened that answer has
+                              `recall_s` to see this; 0: no deadline. */
     WP_STEP_LINK_WANTED,   /* Only a signal: `name` has no key part for a message that `forwarder` wrote. */
 
     /* The status (decision.h), at the home. */
@@ -156,6 +157,7 @@ enum wp_listed_reason {
     WP_LISTED_EXCUSED, /* The person has declined a STAT. */
     WP_LISTED_LATER,   /* The person has an earlier report of the same order. */
     WP_LISTED_COVER,   /* The person had the page as a member, and has now been called as a cover. */
+    WP_LISTED_LEFT,    /* The person has left the covering team, and has no other turn. */
     WP_LISTED_REASONS
 };
 
@@ -216,7 +218,8 @@ struct wp_step {
             uint32_t delay_s;
         } plan;
         struct {
-            enum wp_cover_kind kind;
+            enum wp_cover_kind kind : 8;
+            bool is_desk; /* The address is that of the fallback or the last resort, whatever the kind. */
         } cover;
         struct {
             uint32_t deadline_s; /* 0: none. */
@@ -275,6 +278,7 @@ struct wp_step {
         const char *forwarder;
         const char *ring_cause;
         uint64_t seen;
+        uint32_t recall_s;
     };
 };
 static_assert(WP_ACT_KINDS <= 32 && WP_MANNERS <= 8 && WP_PASSINGS <= 4, "wp_step.act must hold every act.");
@@ -290,7 +294,8 @@ static inline bool wp_step_sets_timer(const struct wp_step *step)
 {
     return step->kind == WP_STEP_STARTED || step->kind == WP_STEP_COVER || step->kind == WP_STEP_INHERITED ||
            step->kind == WP_STEP_DEADLINE || step->kind == WP_STEP_RESEND_ASKED ||
-           step->kind == WP_STEP_FORWARD_OWED || step->kind == WP_STEP_FOLLOW_UP || step->kind == WP_STEP_ACT;
+           step->kind == WP_STEP_FORWARD_OWED || step->kind == WP_STEP_FOLLOW_UP ||
+           step->kind == WP_STEP_ACT || (step->kind == WP_STEP_LINK_RECALLED && step->recall_s > 0);
 }
 
 static inline bool wp_step_has_forwarder(const struct wp_step *step)

@@ -1,7 +1,8 @@
 /* The command ACT, with which a person does something with a page at its home (router/page/act.c).
  *
  * 1. Every check precedes the first change, so a refused act leaves nothing behind.
- * 2. An act that the page has no room for makes the page homeless, and its devices go on without the home.
+ * 2. An act that the page has no room for gets the verdict FULL. Below level 7, it makes the page homeless.
+ *    An act without a text always fits, unless clients have made thousands of changes to one page.
  * 3. A repeated act gets the first answer, with the present status.
  * 4. The home trusts the gateway for the person's name. Only devices verify the signature. */
 #include <stdlib.h>
@@ -19,7 +20,8 @@
 #include "router/state/traces/act_store.h"
 #include "router/state/traces/link_store.h"
 
-#define ACTS_MAX 512U
+#define ACTS_MAX 512U /* From level 7, a further act is recorded only if it changes something. */
+#define CHANGES_MAX 4096U
 #define ENCLOSURES_MAX 128U
 #define SIGNED_ACT_SIZE_MAX 4096U
 
@@ -81,6 +83,7 @@ static bool request_read(struct request *request)
     }
     if (record) {
         reply.verdict = record->verdict;
+        reply.void_reason = record->void_reason;
         reply.recipients = record->recipients;
         reply.n_recipients = record->n_recipients;
     }
@@ -96,8 +99,13 @@ static bool request_read(struct request *request)
     return WP_OK;
 }
 
-[[nodiscard]] static int page_leave(struct request *request)
+[[nodiscard]] static int full_reply(struct request *request)
 {
+    if (request->trace->page.head.rules->keeps_status) {
+        Wp__RecordAct refusal = WP__RECORD_ACT__INIT;
+        refusal.verdict = WP__ACT_REPLY__VERDICT__FULL;
+        return reply_make(request, &refusal);
+    }
     const struct wp_step step = {WP_STEP_ACT, .name = request->act->person, .act.kind = WP_ACT_LEAVE};
     WP_TRY(
         wp_paging_apply(request->machine, request->trace, &(struct wp_page_event){WP_ON_STEP, .step = step}));
@@ -188,24 +196,49 @@ static bool repeats_decline(const struct wp_page *page, const struct wp_page_act
     return wp_page_is_stat(page) && act->kind == WP_ACT_DECLINE && part && part->state == WP_PART_DECLINED;
 }
 
-[[nodiscard]] static int deed_apply(struct request *request, Wp__ActReply__Verdict verdict)
+static bool needs_proof(enum wp_act_kind kind)
+{
+    return kind == WP_ACT_TAKE || kind == WP_ACT_DONE;
+}
+
+/* Decides whether the act is to be recorded, and returns whether there is room for that. */
+static bool record_reserve(struct request *request)
+{
+    const struct wp_trace *trace = request->trace;
+    const struct wp_page_act *act = &request->deed.act;
+    if (trace->act_count < ACTS_MAX || !trace->page.head.rules->keeps_status) {
+        return trace->act_count < ACTS_MAX;
+    }
+    bool brings_proof = needs_proof(act->kind) && !wp_act_proof_find(trace, act->person);
+    request->deed.is_unrecorded =
+        act->manner == WP_MANNER_NO_TEXT && !brings_proof && wp_page_act_is_idle(&trace->page, act);
+    return request->deed.is_unrecorded || trace->act_count < CHANGES_MAX;
+}
+
+[[nodiscard]] static int deed_apply(struct request *request, enum wp_void_reason void_reason)
 {
     struct wp_machine *machine = request->machine;
     struct wp_buffer *recipients = &machine->traces.recipients;
-    enum wp_act_kind kind = request->deed.act.kind;
     recipients->size = 0;
     WP_TRY(wp_paging_apply(machine, request->trace,
         &(struct wp_page_event){WP_ON_ACT, .message = &request->text, .deed = &request->deed}));
     Wp__RecordAct record = WP__RECORD_ACT__INIT;
     record.id = request->act->id;
     record.person = request->act->person;
-    record.verdict = verdict;
+    if (void_reason != WP_VOID_NONE) {
+        record.verdict = WP__ACT_REPLY__VERDICT__OVERTAKEN;
+    }
+    if (request->trace->page.head.rules->keeps_status) {
+        record.void_reason = void_reason;
+    }
     record.recipients = (char **)(void *)recipients->data;
     record.n_recipients = recipients->size / sizeof(char *);
-    if (kind == WP_ACT_TAKE || kind == WP_ACT_DONE) {
+    if (needs_proof(request->deed.act.kind)) {
         record.proof = request->ask->act;
     }
-    WP_TRY(wp_act_store(machine, request->trace, &record));
+    if (!request->deed.is_unrecorded) {
+        WP_TRY(wp_act_store(machine, request->trace, &record));
+    }
     return reply_make(request, &record);
 }
 
@@ -216,13 +249,13 @@ static bool repeats_decline(const struct wp_page *page, const struct wp_page_act
     *act = wp_act_decode(&page->status, request->act);
     WP_TRY(wp_page_act_complete(page, world, act));
     enum wp_act_verdict verdict = wp_page_status_judge(&page->status, act, request->act->basis);
-    Wp__ActReply__Verdict answer = WP__ACT_REPLY__VERDICT__APPLIED;
+    enum wp_void_reason void_reason = WP_VOID_NONE;
     if (verdict == WP_ACT_OVERTAKEN && !repeats_decline(page, act)) {
+        void_reason = wp_act_void_reason(&page->status, act, request->act->basis);
         *act = wp_act_void(*act);
-        answer = WP__ACT_REPLY__VERDICT__OVERTAKEN;
     }
-    if (verdict == WP_ACT_NO_ROOM || request->trace->act_count >= ACTS_MAX || !wp_page_act_fits(page, act)) {
-        return page_leave(request);
+    if (verdict == WP_ACT_NO_ROOM || !wp_page_act_fits(page, act) || !record_reserve(request)) {
+        return full_reply(request);
     }
     if (act->manner != WP_MANNER_NO_TEXT) {
         request->result->error = text_make(request, world);
@@ -234,9 +267,17 @@ static bool repeats_decline(const struct wp_page *page, const struct wp_page_act
         return WP_OK;
     }
     if (wp_link_bytes(request->trace) + request->text.envelope.len > WP_LINK_PAGE_BYTES_MAX) {
-        return page_leave(request);
+        return full_reply(request);
     }
-    return deed_apply(request, answer);
+    return deed_apply(request, void_reason);
+}
+
+static bool rules_allow(const struct wp_page_rules *rules, const Wp__Act *act)
+{
+    if (rules->keeps_status) {
+        return act->kind != WP__ACT__KIND__LEAVE;
+    }
+    return act->manner != WP__ACT__MANNER__CORRECTION;
 }
 
 [[nodiscard]] static int apply_act(struct wp_machine *machine, const void *message, struct wp_result *result)
@@ -254,7 +295,8 @@ static bool repeats_decline(const struct wp_page *page, const struct wp_page_act
         return WP_OK;
     }
     const Wp__RecordAct *earlier = wp_act_record_find(request.trace, request.act->id.data);
-    if (earlier && strcmp(earlier->person, command->user) != 0) {
+    if ((earlier && strcmp(earlier->person, command->user) != 0) ||
+        !rules_allow(request.trace->page.head.rules, request.act)) {
         result->error = WP_E_INVALID;
         return WP_OK;
     }

@@ -116,7 +116,23 @@ int wp_stat_team_changed(
     wp_address_format(WP_ADDRESS_TEAM, team->name, address);
     const struct wp_page_event event = {
         WP_ON_TEAM_CHANGED, .team = {address, team->created_ms, {.count = count, .many = users}, joined}};
-    return change_apply(machine, &event, count);
+    WP_TRY(change_apply(machine, &event, count));
+    if (joined || machine->level < 7) {
+        return WP_OK;
+    }
+    /* People still write on a page that has ended, and a former member of its covering team must not read on.
+     */
+    size_t records = 0;
+    for (struct wp_trace *trace = TAILQ_LAST(&machine->traces.all, wp_trace_list);
+        trace && records < ENTRY_RECORDS_MAX; trace = TAILQ_PREV(trace, wp_trace_list, all)) {
+        const struct wp_page *page = &trace->page;
+        if (wp_page_call_find(page, address) && page->head.rules->keeps_status && !wp_page_is_active(page) &&
+            !wp_page_follow_end_ms(page)) {
+            WP_TRY(wp_paging_apply(machine, trace, &event));
+            records += count;
+        }
+    }
+    return WP_OK;
 }
 
 int wp_stat_holder_changed(struct wp_machine *machine, const Wp__RecordRole *role, const char *former)

@@ -62,6 +62,7 @@ static void state_extend(
 {
     Wp__PageState *state = &reply->state;
     const Wp__RoleEntry *holder = wp_page_holder_find(page, world);
+    state->level = page->status.level;
     state->is_broadcast = wp_page_is_broadcast(page);
     if (holder) {
         state->role_holder = holder->address;
@@ -161,8 +162,16 @@ int wp_link_envelope_make(struct wp_machine *machine, const char *device, const 
     return WP_OK;
 }
 
-[[nodiscard]] static int link_recall(struct wp_machine *machine, struct wp_trace *trace, uint32_t number)
+[[nodiscard]] static int link_recall(
+    struct wp_machine *machine, struct wp_trace *trace, uint32_t number, struct wp_result *result)
 {
+    const struct wp_page_status *status = &trace->page.status;
+    const struct wp_page_text *text = wp_page_link_text(&trace->page, number);
+    if (text && wp_page_has_level_7(status) &&
+        !wp_text_can_be_recalled(status, (uint32_t)(text - status->texts))) {
+        result->error = WP_E_DENIED;
+        return WP_OK;
+    }
     Wp__RecordLink recalled = *trace->links[number];
     recalled.recalled = true;
     recalled.envelope = wp_lend_bytes(NULL, 0);
@@ -232,7 +241,7 @@ int wp_link_envelope_make(struct wp_machine *machine, const char *device, const 
     if (!is_known) {
         WP_TRY(link_add(machine, trace, command, result));
     } else if (ask->recalled && !trace->links[number]->recalled) {
-        WP_TRY(link_recall(machine, trace, number));
+        WP_TRY(link_recall(machine, trace, number, result));
     }
     result->link.was_released = number < trace->link_count && trace->links[number]->was_released;
     return WP_OK;

@@ -63,7 +63,8 @@ Wp__PageStatus *wp_status_encode(
             wp_mailbox_holder_check(mailbox, person->named_ms)) {
             continue;
         }
-        if (wp_paging_has_older_device(machine, mailbox) && !signal->is_for_history) {
+        if (wp_paging_has_older_device(machine, mailbox) && !signal->is_for_history &&
+            !head->rules->keeps_status) {
             *older = mailbox->user;
             continue;
         }
