@@ -58,7 +58,7 @@ enum wp_correction_ring wp_correction_ring_get(const struct wp_page_status *stat
         return WP_CORRECTION_URGENT;
     }
     if (wp_part_is_open(part)) {
-        if (part->has_gone && wp_part_has_stand_in(status, part)) {
+        if (part->has_gone && (status->lane == WP__LANE__ROUTINE || wp_part_has_stand_in(status, part))) {
             return WP_CORRECTION_SILENT;
         }
         return WP_CORRECTION_IF_SHOWN;

@@ -83,6 +83,7 @@ static const struct {
     [WP_STEP_UNOPENED] = {"unopened", "sender warned that it is not opened by", true},
     [WP_STEP_OWNER_MISSED] = {"correction-unopened", "others told that this correction is not opened by",
         true},
+    [WP_STEP_CORRECTION_OWED] = {"correction-ringing", "until it is opened, the correction rings", false},
     [WP_STEP_FORWARD_ENDED] = {"forward-returned", "forward returned, not taken by", true},
     [WP_STEP_LINKED] = {"linked", "a further message linked to it by", true},
     [WP_STEP_FOLLOW_UP_DUE] = {"follow-up-unopened", "sender warned that a follow-up is not opened by", true},
@@ -409,7 +410,7 @@ static bool is_step_shown(const struct wp_page *page, const struct wp_step *step
         return true;
     }
     if (step->kind == WP_STEP_ACT) {
-        return acts_shown[step->act.kind].name != NULL;
+        return acts_shown[step->act.kind].name != NULL || step->act.manner == WP_MANNER_CORRECTION;
     }
     if (!steps_shown[step->kind].name || (steps_shown[step->kind].at_home && !page->is_home)) {
         return false;
@@ -465,11 +466,16 @@ static const char *step_text(const struct wp_step *step)
     return steps_shown[step->kind].text;
 }
 
+static json_t *row_pack(const struct wp_step *step, const char *word, const char *text, const char *name)
+{
+    return json_pack("{s:I, s:s, s:s, s:s}", "time_ms", (json_int_t)step->time_ms, "step", word, "text", text,
+        "name", name);
+}
+
 static json_t *ring_pack(const struct wp_step *step)
 {
     const struct wp_ring_outcome *outcome = wp_ring_outcome_find(step->ring.outcome);
-    json_t *row = json_pack("{s:I, s:s, s:s, s:s}", "time_ms", (json_int_t)step->time_ms, "step",
-        outcome->word, "text", outcome->text, "name", step->name);
+    json_t *row = row_pack(step, outcome->word, outcome->text, step->name);
     if (step->ring_cause[0]) {
         json_object_set_new(row, "cause", json_string(step->ring_cause));
     }
@@ -483,16 +489,20 @@ static json_t *step_pack(const struct wp_page *page, const struct wp_step *step)
     if (step->kind == WP_STEP_RING) {
         return ring_pack(step);
     }
+    if (step->kind == WP_STEP_ACT && step->act.manner == WP_MANNER_CORRECTION) {
+        return row_pack(step, "corrected", "corrected by", step->name);
+    }
     if (step->kind == WP_STEP_ACT) {
-        return json_pack("{s:I, s:s, s:s, s:s}", "time_ms", (json_int_t)step->time_ms, "step",
-            acts_shown[step->act.kind].name, "text", acts_shown[step->act.kind].text, "name", step->name);
+        return row_pack(step, acts_shown[step->act.kind].name, acts_shown[step->act.kind].text, step->name);
+    }
+    if (step->kind == WP_STEP_CORRECTION_OWED && !step->correction.is_owed) {
+        return row_pack(step, "correction-ringing-ended", "the correction no longer rings", step->name);
     }
     const char *name = step->name;
     if (!name[0]) {
         name = page->head.address;
     }
-    json_t *row = json_pack("{s:I, s:s, s:s, s:s}", "time_ms", (json_int_t)step->time_ms, "step",
-        steps_shown[step->kind].name, "text", step_text(step), "name", name);
+    json_t *row = row_pack(step, steps_shown[step->kind].name, step_text(step), name);
     if (!step->name[0] && has_unknown_address(&page->head)) {
         json_object_set_new(row, "unknown_address", json_true());
     }

@@ -15,7 +15,9 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "proto/page/correction.h"
 #include "router/page/climb.h"
+#include "router/page/correction.h"
 #include "router/page/decision.h"
 #include "router/page/forward.h"
 #include "router/page/home.h"
@@ -176,11 +178,21 @@ static bool person_get(const struct wp_page_run *run, uint32_t index, struct wp_
     return wp_page_is_listed(page, run->world, listed) || WP_BUG_IS(LINK_LEAVES_LIST);
 }
 
+/* Whether the page's newest text is meant to reach the person, so that its writer needs their receipts. */
+static bool must_get_text(const struct wp_page_status *status, const char *person)
+{
+    if (status->texts[status->text_count - 1].manner != WP_MANNER_CORRECTION) {
+        return wp_text_rings(status, person);
+    }
+    enum wp_correction_ring ring = wp_correction_ring_get(status, person);
+    return ring != WP_CORRECTION_SILENT && ring != WP_CORRECTION_IF_ON_DUTY;
+}
+
 static bool rings_anybody(const struct wp_page_run *run)
 {
     for (uint32_t i = 0; i <= run->page->list.count; i++) {
         struct wp_page_target person;
-        if (person_get(run, i, &person) && wp_text_rings(&run->page->status, person.address)) {
+        if (person_get(run, i, &person) && must_get_text(&run->page->status, person.address)) {
             return true;
         }
     }
@@ -190,7 +202,7 @@ static bool rings_anybody(const struct wp_page_run *run)
 static bool is_recipient(const struct wp_page *page, const struct sending *sending, const char *person)
 {
     if (sending->rings) {
-        return wp_text_rings(&page->status, person);
+        return must_get_text(&page->status, person);
     }
     const struct wp_page_part *part = wp_part_of(&page->status, person);
     return part && part->side != wp_page_link_text(page, sending->number)->side &&
@@ -243,6 +255,9 @@ static bool is_calm_hand_over(const struct wp_page *page, const struct wp_page_a
         call.copy.lane = WP__LANE__URGENT;
     } else if (call.wakes) {
         call.copy.lane = MAX(sending->event->message->lane, wp_text_lane(page->head.lane, deed->act.manner));
+    }
+    if (deed->act.manner == WP_MANNER_CORRECTION && !is_newcomer) {
+        wp_page_correction_call_set(page, person.address, &call);
     }
     if (is_newcomer) {
         WP_TRY(enclosures_send(run, sending, person, call.copy.lane));

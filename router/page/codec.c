@@ -45,6 +45,7 @@ enum value {
     ROLE,
     READER,
     PRESENCE,
+    CORRECTION,
     ACT
 };
 
@@ -122,6 +123,7 @@ static const struct {
     [WP_STEP_EXHAUSTED] = {STORED(EXHAUSTED), NONE},
     [WP_STEP_TEXT_MISSING] = {STORED(TEXT_MISSING), JOIN},
     [WP_STEP_KEPT_FOR_HOLDER] = {STORED(KEPT_FOR_HOLDER), NONE},
+    [WP_STEP_CORRECTION_OWED] = {STORED(CORRECTION_OWED), CORRECTION},
     [WP_STEP_ACT] = {STORED(ACT), ACT},
     [WP_STEP_PRESENCE] = {STORED(PRESENCE), PRESENCE},
     [WP_STEP_FOLLOW_ENDED] = {STORED(FOLLOW_ENDED), NONE},
@@ -326,6 +328,8 @@ static int32_t value_encode(const struct wp_step *step)
         return step->reader.of_earlier_report;
     case PRESENCE:
         return (int32_t)step->presence.kind << 1 | step->presence.has_work;
+    case CORRECTION:
+        return step->correction.is_owed;
     case ACT:
         return (int32_t)act_encode(step);
     default:
@@ -410,6 +414,9 @@ static bool value_decode(const Wp__Step *stored, struct wp_step *step)
         step->presence.kind = (enum wp_presence)(value >> 1 & 3);
         step->presence.has_work = value & 1;
         return value >= 0 && value >> 1 < WP_PRESENCES;
+    case CORRECTION:
+        step->correction.is_owed = value != 0;
+        return true;
     case ACT:
         return act_decode(stored, step);
     default:
@@ -552,6 +559,7 @@ static Wp__Step call_encode(Wp__Step__Kind kind, const struct wp_page_call *call
     stored.has_receipts = call->copy.has_receipts;
     stored.is_enclosure = call->copy.is_enclosure;
     stored.is_hand_over = call->copy.is_hand_over;
+    stored.wake_condition = (uint32_t)call->copy.correction_ring << 1 | call->copy.is_stat;
     return stored;
 }
 
@@ -606,8 +614,8 @@ static bool event_decode(const Wp__TraceSignal *signal, Wp__Lane lane, struct wp
         .reason = (uint8_t)stored->reason,
         .wakes = stored->wakes,
         .keeps_text = stored->keeps_text,
-        .copy = {
-            (uint8_t)stored->copy_lane, stored->has_receipts, stored->is_enclosure, stored->is_hand_over}};
+        .copy = {(uint8_t)stored->copy_lane, stored->has_receipts, stored->is_enclosure, stored->is_hand_over,
+            (uint8_t)(stored->wake_condition >> 1), stored->wake_condition & 1}};
     if (stored->kind == STORED(HELD)) {
         event->kind = WP_ON_TEXT;
         return true;

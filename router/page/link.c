@@ -22,6 +22,7 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "router/page/climb.h"
+#include "router/page/correction.h"
 #include "router/page/decision.h"
 #include "router/page/home.h"
 #include "router/page/inform.h"
@@ -98,9 +99,14 @@ static enum wp_call_reason report_reason(const struct wp_page_run *run, const ch
     struct wp_page_run *run, uint32_t number, const char *person, uint64_t since_ms)
 {
     const struct wp_page *page = run->page;
-    const struct wp_page_call call = {.named_ms = since_ms,
+    struct wp_page_call call = {.named_ms = since_ms,
         .wakes = is_woken(page, number, person),
         .copy.has_receipts = page->list.links[number].is_recalled && wp_page_link_text(page, number)};
+    /* The page may have reached the phone before the home heard of its new reader. */
+    const struct wp_page_part *part = wp_part_of(&page->status, person);
+    if (wp_page_link_is_heading(page, number) && part && wp_part_is_open(part)) {
+        wp_page_correction_call_set(page, person, &call);
+    }
     return copy_send(run, number, person, call);
 }
 
@@ -314,6 +320,7 @@ int wp_page_on_link_copy(struct wp_page_run *run, const struct wp_page_event *ev
         return WP_OK;
     }
     struct wp_page_effect queue = {WP_DO_LINK_QUEUE, .link.event = *event};
+    WP_TRY(wp_page_correction_copy_handle(run, person, &queue.link.event.people.call));
     if (message->recalled || !user.device || run->world->view->opens(run->world->context, message, person)) {
         return wp_page_emit(run, queue);
     }

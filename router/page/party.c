@@ -194,6 +194,9 @@ static void opening_replay(struct wp_parties *parties, struct wp_party *party, c
     case WP_STEP_KEPT_FOR_HOLDER:
         party->is_kept_for = true;
         break;
+    case WP_STEP_CORRECTION_OWED:
+        party->correction_ms = step->correction.is_owed ? step->time_ms : 0;
+        break;
     case WP_STEP_WANTED:
         party->wanted_ms = step->time_ms;
         party->wanted_round = step->round;
@@ -222,6 +225,7 @@ int wp_parties_replay(struct wp_parties *parties, const struct wp_step *step)
     case WP_STEP_WANTED:
     case WP_STEP_PRESENCE:
     case WP_STEP_KEPT_FOR_HOLDER:
+    case WP_STEP_CORRECTION_OWED:
     case WP_STEP_ACCEPTED:
     case WP_STEP_ADDED:
     case WP_STEP_READER:

@@ -25,7 +25,15 @@ enum wp_standing : uint8_t {
 };
 
 /* What a status says of a person's own part. The numbers are sent between shards. */
-enum wp_page_work : uint8_t { WP_WORK_UNKNOWN, WP_WORK_NONE, WP_WORK_OPEN, WP_WORK_TAKEN, WP_WORK_KINDS };
+enum wp_page_work : uint8_t {
+    WP_WORK_UNKNOWN,
+    WP_WORK_NONE,
+    WP_WORK_OPEN,
+    WP_WORK_TAKEN,
+    WP_WORK_CORRECTED, /* From feature level 7: the person has taken a STAT, and has to open its correction.
+                        */
+    WP_WORK_KINDS
+};
 
 /* One occasion on which the page turned to a party. */
 struct wp_party_contact {
@@ -56,8 +64,9 @@ struct wp_party {
     enum wp_presence presence; /* This and the next two are from the last WP_STEP_PRESENCE. */
     enum wp_page_work work;
     uint64_t presence_ms;
-    uint64_t wanted_ms; /* When the text was last requested for them, in `wanted_round`; 0: never. */
-    uint64_t owner_ms;  /* Since when they have been an owner; 0: they are none. */
+    uint64_t correction_ms; /* Since when a STAT's correction has been ringing them; 0: none is. */
+    uint64_t wanted_ms;     /* When the text was last requested for them, in `wanted_round`; 0: never. */
+    uint64_t owner_ms;      /* Since when they have been an owner; 0: they are none. */
 };
 
 /* Whether the party has given up the present turn and every later turn. */

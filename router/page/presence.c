@@ -13,6 +13,8 @@
 
 #include "base/error.h"
 #include "base/try.h"
+#include "proto/page/correction.h"
+#include "router/page/correction.h"
 #include "router/page/decision.h"
 
 /* Whether the person is an asker who has opened their own part by asking again. */
@@ -28,6 +30,9 @@ enum wp_page_work wp_page_work_of(const struct wp_page *page, const char *person
     const struct wp_page_part *part = wp_part_find(&page->status, person);
     if (!wp_page_is_decided(page) || !part || !wp_part_is_open(part)) {
         return WP_WORK_NONE;
+    }
+    if (wp_correction_ring_get(&page->status, person) == WP_CORRECTION_STAT) {
+        return WP_WORK_CORRECTED;
     }
     if (part->has_taken || has_asked_again(&page->status, part)) {
         return WP_WORK_TAKEN;
@@ -108,6 +113,7 @@ static enum wp_presence presence_of(const struct wp_page_run *run, const char *p
 int wp_page_on_presence(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const char *person = event->presence.person;
+    WP_TRY(wp_page_correction_work_note(run, person, event->presence.work));
     enum wp_presence before = wp_party_find(&run->page->parties, person)->presence;
     bool had_work = is_watched(run, person), has_work = had_work;
     if (event->presence.work != WP_WORK_UNKNOWN) {
@@ -125,7 +131,7 @@ int wp_page_on_presence(struct wp_page_run *run, const struct wp_page_event *eve
     bool is_reported = now != before;
     if (has_work && !had_work && now != WP_PRESENT) {
         /* The home ignores a report about somebody without a part. Off duty, one can still take work on. */
-        is_reported = now == WP_ABSENT || event->presence.work != WP_WORK_TAKEN;
+        is_reported = now == WP_ABSENT || event->presence.work < WP_WORK_TAKEN;
     }
     if (!is_reported) {
         return WP_OK;

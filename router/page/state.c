@@ -410,6 +410,11 @@ bool wp_page_is_live(const struct wp_page *page)
             return true;
         }
     }
+    for (uint32_t i = 0; wp_page_rings_takers(page) && i < page->parties.count; i++) {
+        if (page->parties.items[i].correction_ms) {
+            return true;
+        }
+    }
     return wp_page_is_active(page) || owed_due_ms(page) != UINT64_MAX;
 }
 

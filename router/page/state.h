@@ -295,6 +295,12 @@ static inline bool wp_page_is_pinned(const struct wp_page *page)
     return page->head.rules->kept_until_answered && wp_page_overdue(page->state);
 }
 
+/* Whether a STAT's correction may be ringing a party. If so, it rings those who have a `correction_ms`. */
+static inline bool wp_page_rings_takers(const struct wp_page *page)
+{
+    return wp_page_has(page, WP_STEP_CORRECTION_OWED) && page->state != WP_PAGE_RECALLED;
+}
+
 /* Whether the message is an open page, as opposed to a resend or a message that is only traced. */
 bool wp_page_needs_taker(const struct wp_page *page);
 /* Whether the page is open, and this shard has started the page or has a party. */

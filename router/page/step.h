@@ -52,6 +52,9 @@ enum wp_page_step_kind {
     WP_STEP_PRESENCE,     /* The `presence` of `name`, as the home has been told (presence.c). */
     WP_STEP_KEPT_FOR_HOLDER, /* A notice waits for the next device of `name`. The home records this too. */
 
+    /* This shard, from feature level 7. */
+    WP_STEP_CORRECTION_OWED, /* A STAT's `correction` begins or ceases to ring its taker `name`. */
+
     /* The list (list.h), at the home. The shard of a forward's reader also records that forward. */
     WP_STEP_LISTED,           /* `name` has the page since `round`, for the reason in `listed`. */
     WP_STEP_FORWARD_OWED,     /* `name` has until the deadline `start` to take the `forwarder`'s forward. */
@@ -256,6 +259,9 @@ struct wp_step {
             enum wp_presence kind : 8;
             bool has_work; /* The person has an open part. */
         } presence;
+        struct {
+            bool is_owed;
+        } correction;
         struct {
             bool of_earlier_report; /* Otherwise, this page replaces the reader's page. */
         } reader;

@@ -78,6 +78,8 @@ struct wp_page_call {
         bool has_receipts; /* The copy counts as the message, so its writer hears how it ends. */
         bool is_enclosure; /* The message is a forwarder's copy, and no link of the page. */
         bool is_hand_over; /* It passes the page on at a change of shift, and raises no alarm. */
+        uint8_t correction_ring; /* For a correction, an enum wp_correction_ring, which can void `wakes`. */
+        bool is_stat;            /* The wake-up sounds like a STAT's. */
     } copy;
 };
 

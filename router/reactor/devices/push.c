@@ -186,11 +186,11 @@ static void frame_describe(const struct shard *shard, const struct watch *watch,
     if (kind > WP__PUSH_KIND__PUSH_URGENT) {
         return;
     }
-    if (awaited(shard, watch, WP__LANE__STAT)) {
+    uint32_t fresh = backlog->subjects[WP__LANE__URGENT];
+    if (fresh >> WP_ROW_SUBJECT_STAT & 1 || awaited(shard, watch, WP__LANE__STAT)) {
         frame->kind = WP__PUSH_KIND__PUSH_STAT;
         return;
     }
-    uint32_t fresh = backlog->subjects[WP__LANE__URGENT];
     if (wp_wakeup_reminds(&watch->wakeup, shard->reactor->mono_ms)) {
         fresh |= WP_SUBJECT(MESSAGE);
     }

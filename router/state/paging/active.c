@@ -180,6 +180,13 @@ void wp_machine_unacknowledged_each(const struct wp_machine *machine, uint64_t s
             continue;
         }
         forwards_each(machine, &trace->page.list, since_ms, each, context);
+        for (uint32_t i = 0; wp_page_rings_takers(&trace->page) && i < parties->count; i++) {
+            const struct wp_party *taker = &parties->items[i];
+            const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(taker->name));
+            if (mailbox && taker->correction_ms && taker->correction_ms >= since_ms) {
+                each(context, mailbox->number, taker->correction_ms);
+            }
+        }
         for (uint32_t i = 0; wp_page_is_active(&trace->page) && i < parties->contact_count; i++) {
             const struct wp_party_contact *contact = &parties->contacts[i];
             if (contact->time_ms < since_ms || !wp_party_contact_awaits_answer(parties, contact)) {

@@ -20,6 +20,7 @@
 #include "router/state/mailbox/history_replay.h"
 #include "router/state/mailbox/reroute.h"
 #include "router/state/paging/paging.h"
+#include "router/state/push/push.h"
 #include "router/state/traces/held.h"
 
 #define PROPERTIES_MAX 8U
@@ -544,6 +545,8 @@ int wp_notice_link(struct wp_machine *machine, const struct wp_page_head *page, 
     }
     if (call->copy.is_hand_over) {
         row.subject = WP__PUSH_SUBJECT__PUSH_HAND_OVER;
+    } else if (call->copy.is_stat) {
+        row.subject = WP_ROW_SUBJECT_STAT;
     }
     int refusal = WP_E_NO_DEVICE;
     if (release.count > 0) {

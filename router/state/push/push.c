@@ -165,6 +165,9 @@ static struct wp_row *ringing_next(const struct wp_machine *machine, const struc
 
 static uint32_t subject_bit(const struct wp_row *row)
 {
+    if (row->subject == WP_ROW_SUBJECT_STAT) {
+        return WP_SUBJECT(MESSAGE) | 1U << WP_ROW_SUBJECT_STAT;
+    }
     if (row->subject < 0 || row->subject > WP__PUSH_SUBJECT__PUSH_SESSION) {
         return WP_SUBJECT(MESSAGE); /* Only a damaged store has such a row. */
     }

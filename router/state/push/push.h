@@ -33,6 +33,8 @@ uint32_t wp_machine_wakeable(
 
 /* The bit of a Wp__PushSubject in a set of them. */
 #define WP_SUBJECT(name) (1U << WP__PUSH_SUBJECT__PUSH_##name)
+/* A row's subject that no gateway is given: a STAT's correction, whose wake-up is a STAT's. */
+#define WP_ROW_SUBJECT_STAT 30
 #define WP_SUBJECTS_OF_SHIFT (WP_SUBJECT(ROLE) | WP_SUBJECT(HAND_OVER))
 
 struct wp_push_backlog {

@@ -1,8 +1,9 @@
 /* Finds the turns that rings are for.
  *
  * 1. A person is rung as the addressee, as a cover, as a role's holder or as the reader of a forward that is
- *    owed, but never as a member of a team.
- * 2. Nobody is rung who has declined or left. Off duty, only a role's holder and the last resort are.
+ *    owed, but never as a member of a team. A taker is rung for a correction that she has yet to open.
+ * 2. Nobody is rung who has declined or left. Off duty, only a role's holder, a taker and the last resort
+ * are.
  * 3. A team's or role's own target is rung by the shard of its name, whoever else has the STAT.
  * 4. A turn older than the policy stat_ring_hours rings nobody. */
 #include "router/state/ring/turn.h"
@@ -135,6 +136,23 @@ static bool is_holder(const struct wp_machine *machine, const char *role, const 
     return WP_OK;
 }
 
+[[nodiscard]] static int takers_give(const struct search *search, const struct wp_trace *trace)
+{
+    const struct wp_parties *parties = &trace->page.parties;
+    for (uint32_t i = 0; wp_page_rings_takers(&trace->page) && i < parties->count; i++) {
+        const struct wp_party *taker = &parties->items[i];
+        const struct wp_mailbox *mailbox = wp_machine_user(search->machine, wp_text_slice(taker->name));
+        if (!taker->correction_ms || !is_sought(search, taker->name) || !mailbox || mailbox->left_ms ||
+            wp_mailbox_holder_check(mailbox, taker->correction_ms)) {
+            continue;
+        }
+        const struct wp_ring_turn turn = {trace, taker->name, taker->correction_ms,
+            .is_vacant = mailbox->device_count == 0 || wp_mailbox_unreachable(mailbox)};
+        WP_TRY(turn_give(search, &turn));
+    }
+    return WP_OK;
+}
+
 /* For a team or role, which does not get the pages of a removed one of its name. */
 [[nodiscard]] static int collective_give(const struct search *search, struct wp_ring_turn turn)
 {
@@ -203,6 +221,7 @@ int wp_ring_turns_each(const struct wp_machine *machine, const char *address, ui
             continue;
         }
         WP_TRY(readers_give(&search, trace));
+        WP_TRY(takers_give(&search, trace));
         if (wp_page_is_active(&trace->page)) {
             WP_TRY(addressee_give(&search, trace));
             WP_TRY(covers_give(&search, trace));
