@@ -82,6 +82,7 @@ static bool tag_exported(enum wp_key_tag tag)
     case WP_KEY_TRACE:
     case WP_KEY_HELD:
     case WP_KEY_LINK:
+    case WP_KEY_DETACHED:
     case WP_KEY_ACT:
     case WP_KEY_DEFERRED:
     case WP_KEY_ALERT:

@@ -1,6 +1,6 @@
 /* The table of stored record kinds: how each is loaded at start and how its state in memory is hashed. A
- * kind's row is defined beside its functions. Bodies, deferred pages and audit records stay on disk and
- * have no row. */
+ * kind's row is defined beside its functions. Bodies, deferred pages, detached envelopes and audit records
+ * stay on disk and have no row. */
 #ifndef WP_ROUTER_STATE_RECORDS_H
 #define WP_ROUTER_STATE_RECORDS_H
 

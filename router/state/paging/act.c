@@ -266,7 +266,7 @@ static bool record_reserve(struct request *request)
     if (request->result->error) {
         return WP_OK;
     }
-    if (wp_link_bytes(request->trace) + request->text.envelope.len > WP_LINK_PAGE_BYTES_MAX) {
+    if (!wp_link_fits(request->machine, request->trace, request->text.envelope.len)) {
         return full_reply(request);
     }
     return deed_apply(request, void_reason);

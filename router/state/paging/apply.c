@@ -109,6 +109,26 @@ struct people_signal {
     return wp_paging_apply(machine, later, event);
 }
 
+/* Whether a copy for this shard gets its text. If not, its person gets a notice, and the devices that have
+ * the text are asked for it. A team that gets many photos at once must not fill the outbox for other
+ * messages. */
+static bool copy_has_room(const struct wp_machine *machine, const struct wp_trace *trace, uint32_t shard,
+    const struct wp_page_event *event)
+{
+    const Wp__RecordLink *message = event->message;
+    if (shard == machine->shard) {
+        return !trace->page.head.rules->keeps_status ||
+               wp_notice_can_release(machine, message->envelope.len + message->detached_size);
+    }
+    if (event->people.call.copy.has_receipts) {
+        return true;
+    }
+    if (message->detached_size > 0) {
+        return machine->outbox.bytes < wp_machine_outbox_bytes_max(machine) / 2;
+    }
+    return wp_paging_text_has_room(machine);
+}
+
 [[nodiscard]] static int link_send(
     struct apply *apply, struct wp_trace *trace, const struct wp_page_effect *effect)
 {
@@ -130,13 +150,21 @@ struct people_signal {
     }
     event.message = &message;
     uint32_t shard = wp_machine_shard_of(machine, wp_text_slice(event.people.list.one));
-    if (shard == machine->shard) {
-        return event_apply(apply, trace, &event);
-    }
-    if (!event.people.call.copy.has_receipts && !wp_paging_text_has_room(machine)) {
+    struct wp_buffer room = {0};
+    int error = WP_OK;
+    if (!copy_has_room(machine, trace, shard, &event)) {
         message.envelope = wp_lend_bytes(NULL, 0);
+    } else if (message.detached_size > 0) {
+        error = wp_link_envelope_read(machine, trace, number, &room, &message.envelope);
     }
-    return wp_paging_send(machine, trace, shard, &event, false);
+    message.detached_size = 0;
+    if (!error && shard == machine->shard) {
+        error = event_apply(apply, trace, &event);
+    } else if (!error) {
+        error = wp_paging_send(machine, trace, shard, &event, false);
+    }
+    wp_buffer_free(&room);
+    return error;
 }
 
 [[nodiscard]] static int withdraw(

@@ -175,6 +175,7 @@ int wp_link_envelope_make(struct wp_machine *machine, const char *device, const 
     Wp__RecordLink recalled = *trace->links[number];
     recalled.recalled = true;
     recalled.envelope = wp_lend_bytes(NULL, 0);
+    recalled.detached_size = 0;
     WP_TRY(wp_link_store(machine, trace, number, &recalled));
     const struct wp_link *link = &trace->page.list.links[number];
     return wp_paging_apply(machine, trace,
@@ -207,7 +208,7 @@ int wp_link_envelope_make(struct wp_machine *machine, const char *device, const 
     if (result->error == WP_E_NOMEM) {
         return WP_E_NOMEM;
     }
-    if (!result->error && wp_link_bytes(trace) + message.envelope.len > WP_LINK_PAGE_BYTES_MAX) {
+    if (!result->error && !wp_link_fits(machine, trace, message.envelope.len)) {
         result->error = WP_E_FULL;
     }
     if (result->error) {

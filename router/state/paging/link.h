@@ -4,7 +4,6 @@
 
 #include "router/state/paging/paging.h"
 
-#define WP_LINK_PAGE_BYTES_MAX (UINT64_C(1) << 20) /* Of the texts that one page keeps. */
 #define WP_LINK_SENT_TO_MAX 80U
 
 bool wp_page_ask_is_valid(const Wp__PageAsk *ask);

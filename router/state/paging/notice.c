@@ -284,13 +284,18 @@ static void person_choose(const struct wp_mailbox *mailbox, struct release *rele
     }
 }
 
+bool wp_notice_can_release(const struct wp_machine *machine, size_t size)
+{
+    return machine->traces.released_bytes + size <= ENTRY_RELEASED_MAX;
+}
+
 /* The caller has read `release->held`, unless `has_text` is false. */
 static void release_choose(const struct wp_machine *machine, bool has_text, char *const *people, size_t count,
     struct release *release)
 {
     release->count = 0;
     release->size = 0;
-    if (!has_text || machine->traces.released_bytes + release->held.envelope.size > ENTRY_RELEASED_MAX) {
+    if (!has_text || !wp_notice_can_release(machine, release->held.envelope.size)) {
         return;
     }
     for (size_t i = 0; i < count; i++) {
@@ -547,6 +552,8 @@ int wp_notice_link(struct wp_machine *machine, const struct wp_page_head *page, 
         row.subject = WP__PUSH_SUBJECT__PUSH_HAND_OVER;
     } else if (call->copy.is_stat) {
         row.subject = WP_ROW_SUBJECT_STAT;
+    } else if (call->copy.correction_ring) {
+        row.subject = WP_ROW_SUBJECT_CORRECTION;
     }
     int refusal = WP_E_NO_DEVICE;
     if (release.count > 0) {

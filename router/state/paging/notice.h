@@ -61,4 +61,7 @@ uint64_t wp_notice_holding_expiry_ms(const struct wp_machine *machine, const Wp_
 void wp_notice_id_make(
     const struct wp_machine *machine, struct wp_slice basis, uint64_t seed, uint8_t ret_id[WP_UUID_SIZE]);
 
+/* Whether the entry has room for a further notice with an envelope of this size. */
+bool wp_notice_can_release(const struct wp_machine *machine, size_t size);
+
 #endif

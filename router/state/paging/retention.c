@@ -3,7 +3,9 @@
  * 1. A pinned page never ages out: an overdue STAT, or an integration's page that no device has taken.
  * 2. A full shard drops what costs least.
  * 3. Before an open page is dropped, for room or for age, it gets the chance to raise the alarm.
- * 4. A decided page with an open part does not age out for OPEN_PART_KEEP_MS, whatever the policies say. */
+ * 4. A decided page with an open part does not age out for OPEN_PART_KEEP_MS, whatever the policies say.
+ * 5. From feature level 7, trace_lanes decides only what operators see. A page that its home has dropped can
+ * no longer be acted on, so a full shard drops a finished page only after all mere traces. */
 #include <sys/param.h>
 
 #include "base/assert.h"
@@ -33,18 +35,31 @@ enum loss {
     LOSS_REFUSAL,
     LOSS_UNSEEN_HISTORY,
     LOSS_HISTORY,
+    LOSS_FINISHED_PAGE,
     LOSS_ROUTINE_DELIVERY,
     LOSS_DELIVERY,
     LOSS_ACKNOWLEDGEMENT,
     LOSS_DEADLINE
 };
 
+/* Whether phones show the message as a page, and need this trace to act on it. They show a system's routine
+ * message to a person or team as an ordinary message, until somebody acts on it. */
+static bool takes_acts(const struct wp_page *page)
+{
+    bool is_ordinary = page->head.from_system && page->head.lane == WP__LANE__ROUTINE &&
+                       !page->addressing->has_holder && page->chain.cover_count == 0;
+    return page->head.rules->keeps_status && wp_page_is_decided(page) &&
+           (!is_ordinary || page->status.is_touched);
+}
+
 static enum loss loss_of(const struct wp_machine *machine, const struct wp_page *page)
 {
     if (wp_page_climb_due_ms(page) != UINT64_MAX) {
         return LOSS_DELIVERY;
     }
-    bool is_owed = wp_page_is_live(page) || (page->status.is_touched && wp_page_has_open_part(page));
+    bool is_page = takes_acts(page);
+    bool is_owed =
+        wp_page_is_live(page) || ((page->status.is_touched || is_page) && wp_page_has_open_part(page));
     if (page->state == WP_PAGE_UNOPENED || (is_owed && !wp_page_is_active(page))) {
         return LOSS_ROUTINE_DELIVERY;
     }
@@ -54,8 +69,9 @@ static enum loss loss_of(const struct wp_machine *machine, const struct wp_page 
     if (wp_page_has(page, WP_STEP_MERGED) && wp_page_has(page, WP_STEP_REJECTED)) {
         return LOSS_REFUSAL;
     }
-    if (wp_page_awaits_delivery(page) && !page->addressing->has_holder && !wp_page_has(page, WP_STEP_ALERT) &&
-        !wp_page_has(page, WP_STEP_VACANT) && !wp_trace_lane_shown(machine, page->head.lane)) {
+    if (!is_page && wp_page_awaits_delivery(page) && !page->addressing->has_holder &&
+        !wp_page_has(page, WP_STEP_ALERT) && !wp_page_has(page, WP_STEP_VACANT) &&
+        !wp_trace_lane_shown(machine, page->head.lane)) {
         return LOSS_UNSEEN_HISTORY;
     }
     if (wp_page_open(page->state) && page->timer.escalate_ms) {
@@ -68,12 +84,15 @@ static enum loss loss_of(const struct wp_machine *machine, const struct wp_page 
     if (wp_page_needs_taker(page) && (is_recent || wp_page_is_pinned(page))) {
         return LOSS_ACKNOWLEDGEMENT;
     }
+    if (is_page) {
+        return LOSS_FINISHED_PAGE;
+    }
     return LOSS_HISTORY;
 }
 
 uint64_t wp_traces_keep_ms(const struct wp_machine *machine)
 {
-    if (machine->limits.trace_lanes == WP_TRACE_OFF) {
+    if (machine->level < 7 && machine->limits.trace_lanes == WP_TRACE_OFF) {
         return DAY_MS;
     }
     if (machine->limits.trace_keep_days == 0) {
@@ -275,6 +294,7 @@ int wp_paging_entry_close(struct wp_machine *machine)
     machine->traces.hand_overs.size = 0;
     machine->traces.untraced_losses.size = 0;
     machine->traces.deferred_records.size = 0;
+    machine->traces.fresh_envelopes.size = 0;
     WP_ASSERT(machine->traces.deferred_starts.size == 0); /* Reviews and evictions remove no deferred row. */
     return WP_OK;
 }

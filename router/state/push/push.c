@@ -169,7 +169,7 @@ static uint32_t subject_bit(const struct wp_row *row)
         return WP_SUBJECT(MESSAGE) | 1U << WP_ROW_SUBJECT_STAT;
     }
     if (row->subject < 0 || row->subject > WP__PUSH_SUBJECT__PUSH_SESSION) {
-        return WP_SUBJECT(MESSAGE); /* Only a damaged store has such a row. */
+        return WP_SUBJECT(MESSAGE);
     }
     return 1U << row->subject;
 }

@@ -56,17 +56,18 @@ enum wp_key_tag {
     WP_KEY_FLOOD = 42,      /* user                         RecordFlood (trace.proto) */
     WP_KEY_REMOVED = 43,    /* role                         RecordRole, with only its former holders */
     WP_KEY_SHARED_INDEX = 44, /* mailbox:u64 lane:u8 sequence:u64 of its first row  RecordSharedIndex */
-    WP_KEY_DEFERRED = 45,   /* mailbox:u64 lane:u8 sequence:u64  RecordDeferred (trace.proto) */
-    WP_KEY_RING = 46,       /* "user-call" and so on 0x00 name  RecordRing (ring.proto) */
-    WP_KEY_CORRECTION = 47, /* number:u64                   CommandTimeSet (command.proto) */
-    WP_KEY_LINK = 48,       /* number of a trace:u64 index:u64  RecordLink (trace.proto) */
-    WP_KEY_REPORTS = 49,    /* number:u64                   RecordLinkedPage (trace.proto) */
-    WP_KEY_HISTORY = 50,    /* mailbox:u64                  RecordHistory */
-    WP_KEY_SIGN_INS = 51,   /* mailbox:u64                  RecordSignIns */
-    WP_KEY_PACK_INDEX = 52, /* number:u64                   RecordPackIndex */
-    WP_KEY_PACK = 53,       /* number:u64                   RecordPack */
-    WP_KEY_ACT = 54,        /* number of a trace:u64 index:u64  RecordAct (page.proto) */
-    WP_KEY_END = 55,        /* above every tag in use */
+    WP_KEY_DEFERRED = 45,     /* mailbox:u64 lane:u8 sequence:u64  RecordDeferred (trace.proto) */
+    WP_KEY_RING = 46,         /* "user-call" and so on 0x00 name  RecordRing (ring.proto) */
+    WP_KEY_CORRECTION = 47,   /* number:u64                   CommandTimeSet (command.proto) */
+    WP_KEY_LINK = 48,         /* number of a trace:u64 index:u64  RecordLink (trace.proto) */
+    WP_KEY_REPORTS = 49,      /* number:u64                   RecordLinkedPage (trace.proto) */
+    WP_KEY_HISTORY = 50,      /* mailbox:u64                  RecordHistory */
+    WP_KEY_SIGN_INS = 51,     /* mailbox:u64                  RecordSignIns */
+    WP_KEY_PACK_INDEX = 52,   /* number:u64                   RecordPackIndex */
+    WP_KEY_PACK = 53,         /* number:u64                   RecordPack */
+    WP_KEY_ACT = 54,          /* number of a trace:u64 index:u64  RecordAct (page.proto) */
+    WP_KEY_DETACHED = 55,     /* number of a trace:u64 index:u64  the Envelope of that RecordLink */
+    WP_KEY_END = 56,          /* above every tag in use */
 };
 
 #define WP_KEY_SIZE_MAX (5u + 2u * WP_NAME_SIZE_MAX + 1u)

@@ -3,7 +3,10 @@
  * 1. Between entries, a message has its text only while its page is open or may follow its role. The rest of
  *    the record stays with the trace, so that somebody who gets the page later can be shown that a message is
  *    missing.
- * 2. Losing a text costs only a notice and a request to the devices that have the message. */
+ * 2. From rule set 7, an envelope that is large, or for which memory has no room, is detached: it is a record
+ *    of its own, which is read for each later reader. A text that the disk has no room for is refused.
+ * 3. Under earlier rules, a full shard drops texts. That costs a notice and a request to the devices that
+ * have the message. */
 #include "router/state/traces/link_store.h"
 
 #include <stdlib.h>
@@ -18,6 +21,95 @@
 
 #define CLUSTER_BYTES_MAX (UINT64_C(128) << 20)
 #define SHARD_BYTES_MIN (UINT64_C(4) << 20)
+#define PAGE_BYTES_MAX (UINT64_C(1) << 20)
+#define ATTACHED_SIZE_MAX (PAGE_BYTES_MAX / WP_PAGE_LINKS_MAX)
+#define DISK_FACTOR 32U /* The bound of detached envelopes, as a multiple of that in memory. */
+
+/* A detached envelope of the entry being applied, which the store does not have yet. */
+struct fresh_envelope {
+    uint64_t trace;
+    uint32_t number;
+    ProtobufCBinaryData envelope; /* In the entry's arena. */
+};
+
+static uint64_t memory_bound(const struct wp_machine *machine)
+{
+    return MAX(SHARD_BYTES_MIN, CLUSTER_BYTES_MAX / MAX(machine->limits.shard_count, 1U));
+}
+
+static bool must_detach(const struct wp_machine *machine, const struct wp_trace *trace, size_t size)
+{
+    return trace->page.head.rules->keeps_status && size > 0 &&
+           (size > ATTACHED_SIZE_MAX || machine->traces.link_bytes + size > memory_bound(machine));
+}
+
+bool wp_link_fits(const struct wp_machine *machine, const struct wp_trace *trace, size_t size)
+{
+    const struct wp_page *page = &trace->page;
+    if (page->head.rules->keeps_status) {
+        bool may_be_kept = wp_page_open(page->state) || wp_page_follows_by_status(page);
+        return !may_be_kept || !must_detach(machine, trace, size) ||
+               machine->traces.detached_bytes + size <= DISK_FACTOR * memory_bound(machine);
+    }
+    for (uint32_t i = 0; i < trace->link_count; i++) {
+        size += trace->links[i]->envelope.len;
+    }
+    return size <= PAGE_BYTES_MAX;
+}
+
+static void record_delete(
+    struct wp_machine *machine, enum wp_key_tag tag, const struct wp_trace *trace, uint32_t number)
+{
+    struct wp_key key;
+    wp_key_pair(&key, machine->shard, tag, trace->number, number);
+    wp_state_delete(machine->batch, wp_key_slice(&key));
+}
+
+static void bytes_release(struct wp_traces *traces, const Wp__RecordLink *message)
+{
+    traces->link_bytes -= message->envelope.len;
+    traces->detached_bytes -= message->detached_size;
+}
+
+[[nodiscard]] static int envelope_detach(
+    struct wp_machine *machine, const struct wp_trace *trace, uint32_t number, Wp__RecordLink *message)
+{
+    size_t size = message->envelope.len;
+    uint8_t *copy = wp_arena_alloc(&machine->entry_arena, size);
+    if (!copy) {
+        return WP_E_NOMEM;
+    }
+    memcpy(copy, message->envelope.data, size);
+    message->envelope = wp_lend_bytes(NULL, 0);
+    message->detached_size = (uint32_t)size;
+    struct wp_key key;
+    wp_key_pair(&key, machine->shard, WP_KEY_DETACHED, trace->number, number);
+    wp_state_put(machine->batch, wp_key_slice(&key), wp_slice(copy, size));
+    const struct fresh_envelope fresh = {trace->number, number, wp_lend_bytes(copy, size)};
+    return wp_buffer_append(&machine->traces.fresh_envelopes, &fresh, sizeof fresh);
+}
+
+int wp_link_envelope_read(struct wp_machine *machine, const struct wp_trace *trace, uint32_t number,
+    struct wp_buffer *room, ProtobufCBinaryData *ret_envelope)
+{
+    const struct wp_buffer *list = &machine->traces.fresh_envelopes;
+    const struct fresh_envelope *fresh = (const void *)list->data;
+    for (size_t i = 0; i < list->size / sizeof *fresh; i++) {
+        if (fresh[i].trace == trace->number && fresh[i].number == number) {
+            *ret_envelope = fresh[i].envelope;
+            return WP_OK;
+        }
+    }
+    struct wp_key key;
+    wp_key_pair(&key, machine->shard, WP_KEY_DETACHED, trace->number, number);
+    int error = wp_state_get(machine->store, wp_key_slice(&key), room);
+    if (error == WP_E_NOT_FOUND || (!error && room->size != trace->links[number]->detached_size)) {
+        return WP_E_CORRUPT;
+    }
+    WP_TRY(error);
+    *ret_envelope = wp_lend_bytes(room->data, room->size);
+    return WP_OK;
+}
 
 [[nodiscard]] static int link_keep(
     struct wp_machine *machine, struct wp_trace *trace, uint32_t number, const Wp__RecordLink *message)
@@ -28,7 +120,7 @@
         return WP_E_NOMEM;
     }
     if (number < trace->link_count) {
-        machine->traces.link_bytes -= trace->links[number]->envelope.len;
+        bytes_release(&machine->traces, trace->links[number]);
         wp__record_link__free_unpacked(trace->links[number], NULL);
     } else {
         void *grown = realloc((void *)trace->links, (number + 1) * sizeof(Wp__RecordLink *));
@@ -41,16 +133,24 @@
     }
     trace->links[number] = copy;
     machine->traces.link_bytes += copy->envelope.len;
+    machine->traces.detached_bytes += copy->detached_size;
     return WP_OK;
 }
 
 int wp_link_store(
     struct wp_machine *machine, struct wp_trace *trace, uint32_t number, const Wp__RecordLink *message)
 {
+    Wp__RecordLink record = *message;
+    bool is_new = number == trace->link_count;
+    if (is_new && must_detach(machine, trace, record.envelope.len)) {
+        WP_TRY(envelope_detach(machine, trace, number, &record));
+    } else if (!is_new && trace->links[number]->detached_size > 0 && record.detached_size == 0) {
+        record_delete(machine, WP_KEY_DETACHED, trace, number);
+    }
     struct wp_key key;
     wp_key_pair(&key, machine->shard, WP_KEY_LINK, trace->number, number);
-    WP_TRY(wp_machine_put_packed(machine, &key, &message->base));
-    return link_keep(machine, trace, number, message);
+    WP_TRY(wp_machine_put_packed(machine, &key, &record.base));
+    return link_keep(machine, trace, number, &record);
 }
 
 uint32_t wp_link_number(const struct wp_trace *trace, struct wp_slice id)
@@ -63,23 +163,17 @@ uint32_t wp_link_number(const struct wp_trace *trace, struct wp_slice id)
     return number;
 }
 
-uint64_t wp_link_bytes(const struct wp_trace *trace)
-{
-    uint64_t bytes = 0;
-    for (uint32_t i = 0; i < trace->link_count; i++) {
-        bytes += trace->links[i]->envelope.len;
-    }
-    return bytes;
-}
-
 int wp_link_texts_review(struct wp_machine *machine, struct wp_trace *trace)
 {
-    uint64_t bound = MAX(SHARD_BYTES_MIN, CLUSTER_BYTES_MAX / MAX(machine->limits.shard_count, 1U));
+    const struct wp_page *page = &trace->page;
     for (uint32_t i = trace->link_count; i-- > 0;) {
         Wp__RecordLink bare = *trace->links[i];
-        bool is_needed = wp_page_open(trace->page.state) || wp_page_follow_end_ms(&trace->page);
-        if (bare.envelope.len > 0 && (!is_needed || machine->traces.link_bytes > bound)) {
+        bool is_needed = wp_page_open(page->state) || wp_page_follow_end_ms(page);
+        bool lacks_room =
+            !page->head.rules->keeps_status && machine->traces.link_bytes > memory_bound(machine);
+        if ((bare.envelope.len > 0 || bare.detached_size > 0) && (!is_needed || lacks_room)) {
             bare.envelope = wp_lend_bytes(NULL, 0);
+            bare.detached_size = 0;
             WP_TRY(wp_link_store(machine, trace, i, &bare));
         }
     }
@@ -88,11 +182,12 @@ int wp_link_texts_review(struct wp_machine *machine, struct wp_trace *trace)
 
 void wp_link_records_delete(struct wp_machine *machine, struct wp_trace *trace)
 {
-    machine->traces.link_bytes -= wp_link_bytes(trace);
     for (uint32_t i = 0; i < trace->link_count; i++) {
-        struct wp_key key;
-        wp_key_pair(&key, machine->shard, WP_KEY_LINK, trace->number, i);
-        wp_state_delete(machine->batch, wp_key_slice(&key));
+        bytes_release(&machine->traces, trace->links[i]);
+        record_delete(machine, WP_KEY_LINK, trace, i);
+        if (trace->links[i]->detached_size > 0) {
+            record_delete(machine, WP_KEY_DETACHED, trace, i);
+        }
     }
 }
 
@@ -143,6 +238,9 @@ static void hash_links(const struct wp_machine *machine, XXH3_state_t *state)
 {
     if (machine->traces.link_bytes > 0) {
         wp_hash_u64(state, machine->traces.link_bytes);
+    }
+    if (machine->traces.detached_bytes > 0) {
+        wp_hash_u64(state, machine->traces.detached_bytes);
     }
 }
 

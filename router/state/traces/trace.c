@@ -56,6 +56,7 @@ void wp_traces_fini(struct wp_traces *traces)
     wp_buffer_free(&traces->deferred_starts);
     wp_buffer_free(&traces->untraced_losses);
     wp_buffer_free(&traces->deferred_records);
+    wp_buffer_free(&traces->fresh_envelopes);
     wp_buffer_free(&traces->responses);
     free(traces->effects.items);
 }

@@ -55,6 +55,7 @@ struct wp_traces {
     struct wp_buffer untraced_losses; /* struct wp_untraced_loss, likewise. */
     struct wp_buffer presence_changes; /* The interned names from wp_presence_changed, likewise. */
     struct wp_buffer deferred_records; /* Those that the entry has written (deferred.c). */
+    struct wp_buffer fresh_envelopes;  /* The detached ones that the entry has written (link_store.c). */
     struct wp_page_effects effects;    /* Of the events under way, the innermost last. */
     struct wp_buffer
         responses; /* The uint64_t waits, in ms, of the STATs that the last entry acknowledged. */
@@ -63,6 +64,7 @@ struct wp_traces {
     LIST_HEAD(, wp_held_text) held;
     LIST_HEAD(, wp_held_text) held_ended; /* Those of them whose pages have ended during this entry. */
     uint64_t held_bytes, link_bytes;
+    uint64_t detached_bytes;  /* Of the links' envelopes that are only on disk. */
     struct wp_trace *loading; /* Only while links or acts are loaded: the trace of the last one. */
     uint64_t held_due_ms;     /* A lower bound of their expiry; not replicated. */
     uint64_t released_bytes;  /* By the entry being applied. */

@@ -3,6 +3,7 @@
 #include <jansson.h>
 
 #include "proto/page/codec.h"
+#include "proto/page/correction.h"
 #include "router/admin/trace_query.h"
 #include "router/page/codec.h"
 #include "router/page/decision.h"
@@ -10,6 +11,7 @@
 #include "router/state/paging/paging.h"
 #include "router/state/push/push.h"
 #include "router/state/records/epoch.h"
+#include "router/state/ring/due.h"
 #include "router/state/store/outbox.h"
 #include "tests/unit/router/history_steps.h"
 
@@ -263,6 +265,9 @@ static struct sent act_send(const char *person, const struct sent *page, struct 
     if (list_fetch(person, page) == WP_OK && !how.is_blind) {
         const struct wp_page_status *status = &page_of(page)->status;
         act.basis = status->number;
+        if (wp_correction_newest(status)) {
+            act.heading = wp_correction_newest(status)->tag;
+        }
         for (; act.n_seen < status->text_count; act.n_seen++) {
             seen[act.n_seen] = status->texts[act.n_seen].tag;
         }
@@ -1084,9 +1089,55 @@ TEST_WITH(a_page_from_level_5_stays_homeless, NULL, tear_down)
 
 /* Keeping and showing. */
 
-TEST(a_page_with_an_open_part_is_kept_for_seven_days)
+TEST(a_finished_page_is_kept_although_tracing_is_off)
 {
     f.limits.trace_lanes = WP_TRACE_OFF;
+    fixture_restart(&f);
+    const struct sent finished = taken_page(ROUTINE), result = page_send(&lab, "bob", URGENT);
+    ACT("bob", &finished, WP_ACT_DONE);
+    open_by_read("bob", &result);
+    pass(UINT64_C(7) * DAY_MS - MINUTE_MS);
+    WRITE("ann", &finished, WP_MANNER_NORMAL);
+    assert_string_equal(parts_of(&finished), "ann taken, bob asked");
+    FORWARD("bob", &result, "cem");
+    assert_int_equal(answer->verdict, VERDICT(APPLIED));
+    pass(UINT64_C(2) * MINUTE_MS);
+    assert_null(wp_trace_newest(f.machine, finished.id));
+}
+
+/* Bob's shard as one of 64, which has the lowest bounds. */
+static int set_up_small_shard(void **state)
+{
+    (void)state;
+    static const uint8_t key[sizeof f.limits.hash_key];
+    fixture_init_shard(&f, wp_shard_of(key, 64, "bob"), WP_FEATURE_LEVEL_MAX);
+    staff_start();
+    fixture_ring(&f, 64);
+    return 0;
+}
+
+TEST_WITH(a_full_shard_drops_mere_traces_before_a_finished_page, set_up_small_shard, tear_down)
+{
+    f.limits.trace_lanes = WP_TRACE_OFF;
+    fixture_restart(&f);
+    const struct sent finished = taken_page(URGENT), result = page_send(&lab, "bob", URGENT);
+    ACT("bob", &finished, WP_ACT_DONE);
+    open_by_read("bob", &result);
+    next.purpose = WP__PURPOSE__PURPOSE_CHAT;
+    const struct sent chat = page_send(&ann, "bob", URGENT);
+    catch_up();
+    while (wp_trace_newest(f.machine, chat.id)) {
+        next.purpose = WP__PURPOSE__PURPOSE_CHAT;
+        page_send(&ann, "bob", URGENT);
+        store("bob");
+    }
+    assert_non_null(wp_trace_newest(f.machine, finished.id));
+    assert_non_null(wp_trace_newest(f.machine, result.id));
+}
+
+TEST(a_page_with_an_open_part_is_kept_for_seven_days)
+{
+    f.limits.trace_keep_days = 1;
     fixture_restart(&f);
     const struct sent open = taken_page(URGENT), later = taken_page(URGENT), finished = taken_page(URGENT);
     ACT("bob", &finished, WP_ACT_DONE);
@@ -1229,4 +1280,238 @@ TEST_WITH(a_status_crosses_shards_and_an_older_device_is_reported_to_the_home, s
     signal_receive(signal);
     assert_true(status_for(near)->is_homeless);
     assert_true(last_signal()->status->is_last);
+}
+
+/* Corrections. */
+
+static bool is_never_unreachable(const void *context, const char *person)
+{
+    (void)context;
+    (void)person;
+    return false;
+}
+
+static void telephone_give(const char *person)
+{
+    Wp__RingTarget change = WP__RING_TARGET__INIT, *changes = &change;
+    Wp__CommandRingTargets command = WP__COMMAND_RING_TARGETS__INIT;
+    change.address = wp_lend_text(person);
+    change.channel = WP_RING_CALL;
+    change.target = wp_lend_text("4000");
+    command.changes = &changes;
+    command.n_changes = 1;
+    assert_int_equal(apply(WP_COMMAND_RING_TARGETS, &command.base), WP_OK);
+}
+
+static bool is_telephoned(const char *person)
+{
+    const struct wp_ring_query query = {person, f.time_ms, is_never_unreachable, NULL};
+    struct wp_ring_dues dues = {0};
+    assert_int_equal(wp_ring_dues_find(f.machine, &query, &dues), WP_OK);
+    free(dues.items);
+    return dues.count > 0;
+}
+
+/* How the newest text in the user's urgent lane rings. */
+static const char *ring_of(const char *user)
+{
+    const struct wp_row *row = wp_lane_row(&mailbox(user)->lanes[URGENT], queued(user, URGENT) - 1);
+    if (row->quiet) {
+        return "quiet";
+    }
+    return row->subject == WP_ROW_SUBJECT_STAT ? "stat" : "urgent";
+}
+
+TEST(a_correction_rings_only_those_whose_phone_has_the_page)
+{
+    const struct sent page = page_send(&ann, "#icu", URGENT);
+    store("bob");
+    WRITE("ann", &page, WP_MANNER_CORRECTION);
+    assert_string_equal(lane_of("bob", URGENT), "text!");
+    assert_string_equal(lane_of("cem", URGENT), "page! text");
+    assert_string_equal(recipients(), "bob cem");
+    news("ann");
+    store("cem");
+    assert_string_equal(news("ann"), "DELIVERED cem, DELIVERED cem");
+}
+
+TEST(a_routine_pages_correction_rings_its_taker_urgently)
+{
+    const struct sent page = taken_page(ROUTINE);
+    WRITE("ann", &page, WP_MANNER_CORRECTION);
+    assert_string_equal(ring_of("bob"), "urgent");
+    assert_false(is_rung("bob"));
+}
+
+TEST(a_correction_rings_a_relieved_answerer_only_on_duty)
+{
+    const struct sent page = page_send(&ann, "bob", URGENT);
+    WRITE("bob", &page, WP_MANNER_NORMAL);
+    FORWARD("bob", &page, "cem");
+    ACT("cem", &page, WP_ACT_TAKE);
+    catch_up();
+    WRITE("ann", &page, WP_MANNER_CORRECTION);
+    assert_string_equal(ring_of("bob"), "urgent");
+    assert_string_equal(recipients(), "cem");
+    duty_set("bob", true);
+    WRITE("ann", &page, WP_MANNER_CORRECTION);
+    assert_string_equal(ring_of("bob"), "quiet");
+}
+
+TEST(an_escalating_stats_correction_sounds_like_it_and_reaches_later_covers)
+{
+    cover_set("bob", "cem");
+    const struct sent page = page_send(&ann, "bob", STAT);
+    store("bob");
+    pass(DEADLINE_MS / 2);
+    WRITE("ann", &page, WP_MANNER_CORRECTION);
+    assert_string_equal(ring_of("bob"), "stat");
+    pass(DEADLINE_MS / 2);
+    assert_string_equal(lane_of("cem", STAT), "page!");
+    assert_string_equal(lane_of("cem", URGENT), "text");
+}
+
+TEST(a_stats_correction_rings_and_telephones_its_taker_until_she_opens_it)
+{
+    telephone_give("bob");
+    const struct sent page = taken_page(STAT);
+    assert_false(is_rung("bob"));
+    WRITE("ann", &page, WP_MANNER_CORRECTION);
+    assert_string_equal(ring_of("bob"), "stat");
+    catch_up();
+    duty_set("bob", true);
+    pass(MINUTE_MS);
+    assert_true(is_rung("bob") && is_telephoned("bob"));
+    ACT("bob", &page, WP_ACT_OPEN);
+    assert_false(is_rung("bob") || is_telephoned("bob"));
+}
+
+TEST(a_take_of_the_earlier_heading_begins_the_ringing_and_a_recall_ends_it)
+{
+    telephone_give("bob");
+    const struct sent page = page_send(&ann, "bob", STAT);
+    store("bob");
+    WRITE("ann", &page, WP_MANNER_CORRECTION);
+    assert_int_equal(old_answer(WP_COMMAND_ACKNOWLEDGE, "bob", &page), WP_OK);
+    ACT("bob", &page, WP_ACT_TAKE, .is_blind = true);
+    pass(MINUTE_MS);
+    assert_true(is_rung("bob") && is_telephoned("bob"));
+    sender_ask(WP_COMMAND_RECALL, &page);
+    assert_false(is_rung("bob") || is_telephoned("bob"));
+}
+
+TEST(a_corrections_ringing_ends_when_its_taker_is_relieved_or_it_is_too_old)
+{
+    f.limits.stat_ring_hours = 1;
+    fixture_restart(&f);
+    telephone_give("bob");
+    const struct sent page = taken_page(STAT);
+    WRITE("ann", &page, WP_MANNER_CORRECTION);
+    pass(HOUR_MS);
+    assert_false(is_telephoned("bob"));
+    WRITE("ann", &page, WP_MANNER_CORRECTION);
+    pass(MINUTE_MS);
+    assert_true(is_telephoned("bob"));
+    ACT("ann", &page, WP_ACT_DONE);
+    assert_false(is_rung("bob") || is_telephoned("bob"));
+}
+
+/* Photos. */
+
+#define PHOTO_SIZE 300000U
+
+static uint32_t photos_queued(const char *user)
+{
+    uint32_t count = 0;
+    for (Wp__Lane lane = ROUTINE; lane < STAT; lane++) {
+        for (uint32_t i = 0; i < queued(user, lane); i++) {
+            count += wp_lane_row(&mailbox(user)->lanes[lane], i)->size > PHOTO_SIZE;
+        }
+    }
+    return count;
+}
+
+TEST(a_new_holder_gets_64_photos_from_the_disk)
+{
+    holder_set("bob");
+    const struct sent page = page_send(&ann, "%cardio", ROUTINE);
+    for (uint32_t i = 0; i < WP_PAGE_TEXTS_MAX; i++) {
+        WRITE("ann", &page, WP_MANNER_NORMAL, .body_size = PHOTO_SIZE);
+        assert_int_equal(answer->verdict, VERDICT(APPLIED));
+    }
+    assert_int_equal(photos_queued("bob"), WP_PAGE_TEXTS_MAX);
+    assert_int_equal(wp_machine_traces(f.machine)->link_bytes, 0);
+    pass(1000);
+    holder_set("cem");
+    assert_int_equal(photos_queued("cem"), WP_PAGE_TEXTS_MAX);
+    pass(WP_PAGE_FOLLOW_MS);
+    assert_int_equal(fixture_rows(&f, WP_KEY_DETACHED) + wp_machine_traces(f.machine)->detached_bytes, 0);
+}
+
+TEST(a_photo_leaves_the_disk_with_its_recall_and_with_its_page)
+{
+    const struct sent page = page_send(&ann, "bob", STAT);
+    const struct sent photo = WRITE("ann", &page, WP_MANNER_QUIET, .body_size = PHOTO_SIZE);
+    WRITE("ann", &page, WP_MANNER_QUIET, .body_size = PHOTO_SIZE);
+    link_send("ann", &page, &photo);
+    restart();
+    assert_int_equal(fixture_rows(&f, WP_KEY_DETACHED), 1);
+    ACT("bob", &page, WP_ACT_TAKE);
+    assert_int_equal(fixture_rows(&f, WP_KEY_DETACHED), 0);
+}
+
+TEST(a_team_that_gets_too_many_photos_at_once_has_a_notice_of_each_of_the_rest)
+{
+    cover_set("dev", "#icu");
+    const struct sent page = page_send(&ann, "dev", STAT);
+    for (uint32_t i = 0; i < WP_PAGE_TEXTS_MAX; i++) {
+        WRITE("ann", &page, WP_MANNER_QUIET, .body_size = PHOTO_SIZE);
+    }
+    catch_up();
+    pass(DEADLINE_MS);
+    assert_int_equal(photos_queued("bob"), WP_PAGE_TEXTS_MAX);
+    assert_in_range(photos_queued("cem"), 1, WP_PAGE_TEXTS_MAX - 1);
+    assert_int_equal(queued("cem", ROUTINE), WP_PAGE_TEXTS_MAX + 1); /* With the status. */
+    assert_non_null(strstr(news("ann"), "WANTED cem"));
+}
+
+/* Writes photos on new STATs until one is refused. Returns how many were taken. */
+static uint32_t disk_fill(struct sent *ret_page)
+{
+    for (uint32_t count = 0;; count++) {
+        if (count % WP_PAGE_TEXTS_MAX == 0) {
+            *ret_page = page_send(&ann, "bob", STAT);
+        }
+        WRITE("ann", ret_page, WP_MANNER_QUIET, .body_size = PHOTO_SIZE);
+        store("bob");
+        if (answer->verdict != VERDICT(APPLIED)) {
+            return count;
+        }
+    }
+}
+
+TEST_WITH(a_full_disk_refuses_a_photo_and_drops_none, set_up_small_shard, tear_down)
+{
+    struct sent page;
+    uint32_t count = disk_fill(&page);
+    assert_int_equal(answer->verdict, VERDICT(FULL));
+    assert_int_equal(fixture_rows(&f, WP_KEY_DETACHED), count);
+    assert_in_range(wp_machine_traces(f.machine)->detached_bytes, 127U << 20, 128U << 20);
+    WRITE("ann", &page, WP_MANNER_QUIET);
+    assert_int_equal(answer->verdict, VERDICT(APPLIED));
+}
+
+TEST_WITH(a_text_for_which_memory_has_no_room_goes_to_the_disk, set_up_small_shard, tear_down)
+{
+    const struct wp_traces *traces = wp_machine_traces(f.machine);
+    uint32_t count = 0;
+    for (struct sent page; traces->detached_bytes == 0; count++) {
+        if (count % WP_PAGE_TEXTS_MAX == 0) {
+            page = page_send(&ann, "bob", STAT);
+        }
+        WRITE("ann", &page, WP_MANNER_QUIET, .body_size = 15000);
+        assert_int_equal(answer->verdict, VERDICT(APPLIED));
+    }
+    assert_true(
+        traces->link_bytes <= 4U << 20 && traces->link_bytes + traces->detached_bytes > count * 15000);
 }

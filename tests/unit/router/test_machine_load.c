@@ -15,8 +15,8 @@
 #include "proto/frame.h"
 #include "proto/intake.h"
 #include "proto/ring.h"
-#include "router/state/records/epoch.h"
 #include "router/state/paging/paging.h"
+#include "router/state/records/epoch.h"
 #include "router/state/tables/keys.h"
 #include "tests/support/sim_store/sim.h"
 #include "tests/support/storage_rocks.h"
@@ -325,12 +325,12 @@ static void fill(struct fixture *f)
     assert_int_equal(fixture_apply(f)->error, WP_OK);
 }
 
-/* Bodies, deferred pages and audit records are not read by a start. */
+/* Bodies, deferred pages, detached envelopes and audit records are not read by a start. */
 static bool is_read(uint8_t tag)
 {
     bool is_unused = tag == 11;
     return tag != WP_KEY_MESSAGE && tag != WP_KEY_BODY && tag != WP_KEY_DEFERRED && tag != WP_KEY_PACK &&
-           tag != WP_KEY_AUDIT && !is_unused;
+           tag != WP_KEY_DETACHED && tag != WP_KEY_AUDIT && !is_unused;
 }
 
 struct keys {
@@ -415,8 +415,8 @@ static void test_missing_row_is_noticed_at_a_start(void **state)
     uint32_t tried = 0;
     for (uint32_t i = 0; i < keys.count; i++) {
         uint8_t tag = keys.list[i].data[4];
-        if (tag != WP_KEY_USER && tag != WP_KEY_MAILBOX && tag != WP_KEY_INDEX && tag != WP_KEY_SHARED_INDEX &&
-            tag != WP_KEY_PACK_INDEX) {
+        if (tag != WP_KEY_USER && tag != WP_KEY_MAILBOX && tag != WP_KEY_INDEX &&
+            tag != WP_KEY_SHARED_INDEX && tag != WP_KEY_PACK_INDEX) {
             continue; /* these are counted somewhere else; of the others any number may be there */
         }
         struct wp_store *image = wp_sim_crash(f.store, 1);
@@ -558,8 +558,7 @@ static void test_same_machine_on_rocksdb(void **state)
     assert_int_equal(fixture_hash(&rocks), fixture_hash(&sim));
 
     sim.time_ms = rocks.time_ms += 8ull * DAY_MS;
-    assert_int_equal(
-        fixture_expire_now(&sim, 100)->expire.expired, 14); /* one of fifteen was acknowledged */
+    assert_int_equal(fixture_expire_now(&sim, 100)->expire.expired, 14); /* one of fifteen was acknowledged */
     assert_int_equal(fixture_expire_now(&rocks, 100)->expire.expired, 14);
     assert_int_equal(fixture_hash(&rocks), fixture_hash(&sim));
     assert_int_equal(fixture_rows(&rocks, WP_KEY_MESSAGE) + fixture_rows(&rocks, WP_KEY_BODY), 0);
