@@ -43,6 +43,7 @@ struct wp_command {
     bool plain;         /* send: also unencrypted, to machines that read nothing else */
     bool reply;         /* send: also to those outside the team who paged it */
     const char *reply_to; /* send: the ID of the message to answer, instead of a user */
+    bool announces;     /* send: an urgent message to a group is no page */
     bool as_page;       /* send: a routine message is a page too */
     const char *manner; /* send, done: how the text sounds, as the agent names it; or NULL */
     const char *passing; /* forward: the member `as` of the request, or NULL */

@@ -119,6 +119,7 @@ static bool option_keep(struct arguments *arguments, int id, const char *value)
         {WP_OPTION_WAIT, NULL, &command->wait}, {WP_OPTION_PLAIN, NULL, &command->plain},
         {WP_OPTION_REPLY, NULL, &command->reply}, {WP_OPTION_REPLY_TO, &command->reply_to, NULL},
         {WP_OPTION_IDS, NULL, &command->ids}, {WP_OPTION_PAGE, NULL, &command->as_page},
+        {WP_OPTION_ANNOUNCE, NULL, &command->announces},
         {WP_OPTION_DEVICE, &command->device, NULL}, {WP_OPTION_PIN, NULL, &command->pin},
         {WP_OPTION_YES, NULL, &command->yes}, {WP_OPTION_NO, NULL, &command->no},
         {WP_OPTION_ALL, NULL, &command->all}, {WP_OPTION_HELP, NULL, &arguments->help}};

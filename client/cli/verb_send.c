@@ -1,6 +1,7 @@
 /* `wardpost send` of an enrolled device: the agent takes the message, and this says where it is by then. */
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -537,6 +538,10 @@ int wp_person_send(const struct wp_command *command)
     }
     if (command->ttl_s) {
         json_object_set_new(request, "ttl", json_integer(command->ttl_s));
+    }
+    if (command->announces) {
+        json_object_set_new(request, "announce", json_true());
+        json_object_set_new(request, "lane", json_string(wp_lane_name(MAX(command->lane, WP__LANE__URGENT))));
     }
     if (command->as_page) {
         json_object_set_new(request, "as_page", json_true());

@@ -133,6 +133,7 @@ const struct wp_option wp_options[] = {
     {{"reply-to", required_argument, NULL, WP_OPTION_REPLY_TO}, "ID", "answer and quote this message, instead of naming USER",
         WP_FOR_SEND},
     {{"page", no_argument, NULL, WP_OPTION_PAGE}, NULL, "send a routine message as a page, not as chat", WP_FOR_SEND},
+    {{"announce", no_argument, NULL, WP_OPTION_ANNOUNCE}, NULL, "ring a group once, urgently, and wait for nobody", WP_FOR_SEND},
     {{"manner", required_argument, NULL, WP_OPTION_MANNER}, "MANNER",
         "how a text on a page rings: auto, normal, urgent or quiet", WP_FOR_MANNER},
     {{"add", no_argument, NULL, WP_OPTION_ADD}, NULL, "USER waits for the answer with you", WP_FOR_FORWARD},

@@ -41,7 +41,8 @@ static bool has_text(const struct wp_page_act *act)
         const char *member = wp_page_people_names(&team.members)[i];
         const struct wp_page_part *part = wp_part_find(&page->status, member);
         bool has_hidden = page->head.rules->keeps_status && part && part->is_hidden;
-        act->is_last = strcmp(member, act->person) == 0 || has_hidden ||
+        bool is_later = wp_page_has_fixed_members(page) && !wp_page_is_at_address(page, world, member);
+        act->is_last = strcmp(member, act->person) == 0 || has_hidden || is_later ||
                        (part && (part->state == WP_PART_DECLINED || part->side == WP_SIDE_ASKER));
     }
     return WP_OK;

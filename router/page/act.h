@@ -16,7 +16,7 @@ wp_page_handler wp_page_on_act_step;
 /* Whom the act brings in and who therefore needs its enclosures, or NULL. */
 const char *wp_page_act_newcomer(
     const struct wp_page *page, const struct wp_page_world *world, const struct wp_page_act *act);
-/* Whether the list has room for what the act adds. A group's page has none for a forward. */
+/* Whether the list has room for what the act adds. */
 bool wp_page_act_fits(const struct wp_page *page, const struct wp_page_act *act);
 /* Records that the status's next deadline, or the end of the following, has come. It raises no event. */
 [[nodiscard]] int wp_page_decision_review(struct wp_page_run *run);

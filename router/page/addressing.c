@@ -3,7 +3,7 @@
  * to %cardio calls only today's holder.
  *
  * 1. A team or role is resolved when called, so a cover means the people of that moment.
- * 2. A group is private to the group's members, and resolves to nobody. */
+ * 2. A group is never a cover, and so resolves to nobody. */
 #include "router/page/addressing.h"
 
 #include "base/assert.h"

@@ -21,8 +21,7 @@
 bool wp_page_can_be_decided(const struct wp_page *page)
 {
     const struct wp_page_head *head = &page->head;
-    /* Nobody reports having opened a group's page, so it never awaits that. */
-    bool is_groups = head->lane == WP__LANE__URGENT && wp_page_is_to_group(page);
+    bool is_groups = head->lane == WP__LANE__URGENT && wp_page_stays_in_group(page);
     return head->rules->decides && !head->is_resend && !head->merged &&
            (wp_page_is_stat(page) || head->from_system || head->awaits_opening || is_groups) &&
            !wp_load_test_same_run(head->sender, head->address);

@@ -33,6 +33,9 @@ const Wp__RoleEntry *wp_page_holder_find(const struct wp_page *page, const struc
 
 bool wp_page_is_at_address(const struct wp_page *page, const struct wp_page_world *world, const char *person)
 {
+    if (wp_page_has_fixed_members(page) && !wp_page_list_find(&page->list, person)->is_member) {
+        return false;
+    }
     if (page->addressing->has_members && !page->head.is_unrouted) {
         return world->view->is_member(world->context, wp_address_parse(page->head.address).name, person);
     }
@@ -65,7 +68,8 @@ bool wp_page_admits(const struct wp_page *page, const struct wp_page_world *worl
         return false;
     }
     if (!wp_page_has_list(page)) {
-        return wp_page_is_group_page(page) && wp_page_is_at_address(page, world, person);
+        return page->head.rules->decides && wp_page_stays_in_group(page) &&
+               wp_page_is_at_address(page, world, person);
     }
     /* The report of a new holder's shard may still be on its way. */
     bool is_holder = page->chain.holder && strcmp(page->chain.holder, person) == 0;

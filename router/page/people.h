@@ -8,10 +8,10 @@
 /* The members of a larger team are not listed, and get only the messages that are sent to the team. */
 #define WP_PAGE_MEMBERS_LISTED_MAX 64U
 
-/* Whether the page is a group's that its home can decide. Its people are the group's members. */
-static inline bool wp_page_is_group_page(const struct wp_page *page)
+/* Whether the page is a group's whose members were listed at its start. Later members are strangers to it. */
+static inline bool wp_page_has_fixed_members(const struct wp_page *page)
 {
-    return page->head.rules->decides && wp_page_is_to_group(page);
+    return page->list.has_members && wp_page_is_to_group(page);
 }
 
 /* The present holder of the addressed role, or NULL. */

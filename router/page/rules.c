@@ -127,6 +127,7 @@ const struct wp_page_rules wp_page_rules_level_7 = {
     .skips_bare_notice = true,
     .announces_stale_copy = true,
     .keeps_status = true,
+    .lists_groups = true,
     .alarm_ms = UINT64_MAX,
 };
 

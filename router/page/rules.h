@@ -69,6 +69,8 @@ struct wp_page_rules {
     /* The status has the rules of level 7, and decides the page for its whole life. An act that does not fit
      * is refused. */
     bool keeps_status;
+    /* A group's page is a team's, except that it never reaches later members. Otherwise, it has no list. */
+    bool lists_groups;
     /* An overdue page counts for the alarm until this long after the start. */
     uint64_t alarm_ms;
 };

@@ -177,10 +177,15 @@ static inline bool wp_page_is_to_group(const struct wp_page *page)
     return page->addressing->has_members && wp_group_id_valid(wp_address_parse(page->head.address).name);
 }
 
-/* Whether the page keeps a list. What is written in a group stays among the group's members. */
+/* Whether the page is a group's under rules that keep it among the members, and give it no list. */
+static inline bool wp_page_stays_in_group(const struct wp_page *page)
+{
+    return !page->head.rules->lists_groups && wp_page_is_to_group(page);
+}
+
 static inline bool wp_page_has_list(const struct wp_page *page)
 {
-    return page->head.rules->lists_people && !page->head.is_resend && !wp_page_is_to_group(page);
+    return page->head.rules->lists_people && !page->head.is_resend && !wp_page_stays_in_group(page);
 }
 
 /* Whether openings are recorded: the page waits for one, or a correction may have to reach the opener. */

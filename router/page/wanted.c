@@ -5,8 +5,7 @@
  * 1. The request goes from Dee's shard to the home, which asks a human sender, and from there to every shard
  *    of the page, which asks a few readers. The request carries no text.
  * 2. The text is requested once for each device, and for only a few people of each round. Anybody who
- *    acknowledges the notice is at their phone, and is exempt from the round's limit.
- * 3. The text of a group's page is never requested. */
+ *    acknowledges the notice is at their phone, and is exempt from the round's limit. */
 #include "router/page/wanted.h"
 
 #include <string.h>
@@ -24,7 +23,7 @@ enum text_evidence { TEXT_NONE, TEXT_SENT, TEXT_STORED };
 static bool takes_requests(const struct wp_page *page)
 {
     return page->head.rules->asks_readers && (wp_page_is_stat(page) || page->head.awaits_opening) &&
-           wp_page_open(page->state) && !wp_page_is_to_group(page);
+           wp_page_open(page->state) && !wp_page_stays_in_group(page);
 }
 
 static bool is_person(const struct wp_page_user *user)

@@ -61,6 +61,11 @@ def test_the_life_of_a_group(playground: Playground, people: People, tmp_path: P
     assert "earlier" not in dev.texts(chat) and "later" not in cem.texts(chat)
     assert "not in this group" in group(cem, "add", chat, "cem", check=REFUSED)
 
+    Person(ann.home).wardpost("send", chat, "lifts", "--announce")
+    reads(dev, chat, "lifts")
+    announced = next(each for each in dev.ask("messages", chat=chat)["messages"] if each.get("text") == "lifts")
+    assert (announced["lane"], announced["announcement"], announced.get("work")) == ("urgent", True, None)
+
     # A recall reaches those who had the message, whether or not they are still members.
     ann.ask("recall", id=wrong)
     wait_until(lambda: ann.ask("message", id=wrong)["message"]["recalled"]["counts"]["removed"] == 2,

@@ -165,7 +165,7 @@ int __wrap_wp_machine_apply(struct wp_machine *machine, uint64_t index, uint64_t
             commands[i].error = ret_applied->results[i].error;
             sim_narrate_result(&commands[i]);
             sim_namings_follow(machine, &commands[i]);
-            sim_keys_follow(&commands[i]);
+            sim_keys_follow(machine, &commands[i]);
         }
         sim_namings_entry_end(machine);
         sim_keys_entry_end();

@@ -412,11 +412,9 @@ static void row_check(const struct wp_machine *machine, const struct wp_appended
         if (group && !(group->added & person)) {
             sim_breach("I35", "%s is told of %s, and was never a member", mailbox->user, group->id);
         }
-        if (act && row->receipt_state == WP__RECEIPT_STATE__WANTED) {
-            sim_breach(
-                "I35", "%s is asked to pass on message %s of a group", mailbox->user, sim_id_text(act->id));
-        }
-        person = row->receipt_state == WP__RECEIPT_STATE__RESEND ? bit_of(name) : 0;
+        bool asks_text = row->receipt_state == WP__RECEIPT_STATE__RESEND ||
+                         row->receipt_state == WP__RECEIPT_STATE__WANTED;
+        person = asks_text ? bit_of(name) : 0;
     } else if (act) {
         act->reached |= person;
     }

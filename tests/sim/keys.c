@@ -11,6 +11,7 @@
 #include "base/names.h"
 #include "proto/frame.h"
 #include "proto/group_id.h"
+#include "router/state/directory/teams.h"
 #include "tests/sim/chronicle.h"
 #include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
@@ -42,7 +43,7 @@ struct message {
     uint8_t id[WP_UUID_SIZE];
     char sender[WP_ADDRESS_SIZE], address[WP_ADDRESS_SIZE];
     uint64_t sent_us;
-    bool has_covers, is_link, to_group, skips_fallback, has_held;
+    bool has_covers, is_link, skips_fallback, has_held;
     struct list further;     /* The sender's choices, the readers of forwards, and the members with copies. */
     struct list part_owners; /* For whom its sender has made key parts. */
     const struct message *page;           /* Of a linked message, a recall or a resend. */
@@ -119,7 +120,6 @@ static struct message *submitted_add(const Wp__Header *header)
 {
     struct message *message = message_add(header->message_id.data, header->sender);
     sim_header_address(header, message->address);
-    message->to_group = header->to_team && wp_group_id_valid(header->recipient);
     message->skips_fallback = header->skips_fallback;
     message->page = message_find(header->recalls.data, header->recalls.len);
     if (!message->page) {
@@ -217,10 +217,28 @@ static void act_follow(const Wp__CommandAct *command)
     wp__act__free_unpacked(act, NULL);
 }
 
-void sim_keys_follow(const struct sim_command *command)
+/* A group's message is for its members at that time. A change in the same entry may have followed the submit,
+ * so those for whom the sender has encrypted it count too. */
+static void group_follow(
+    struct message *message, const struct wp_machine *machine, const Wp__Envelope *envelope)
+{
+    const Wp__Header *header = envelope->header;
+    const struct wp_team *group = wp_machine_team_or_group(machine, wp_text_slice(header->recipient));
+    if (!header->to_team || !wp_group_id_valid(header->recipient)) {
+        return;
+    }
+    for (uint32_t i = 0; group && i < group->member_count; i++) {
+        const struct wp_slice member = wp_team_member(machine, group, i);
+        list_add(&message->further, (const char *)member.data, member.size);
+    }
+    owners_add(&message->further, envelope->key_parts, envelope->n_key_parts);
+}
+
+void sim_keys_follow(const struct wp_machine *machine, const struct sim_command *command)
 {
     if (command->envelope) {
         struct message *message = submit_follow(command->envelope);
+        group_follow(message, machine, command->envelope);
         if (command->type == WP_COMMAND_SUBMIT_COPIES) {
             copies_follow(message, command->message);
         }
@@ -391,9 +409,6 @@ static bool has_held_parts(const Wp__Envelope *envelope)
 static void status_check(const struct row *row, const uint8_t *id)
 {
     const struct message *page = message_find(id, WP_UUID_SIZE);
-    if (page && page->to_group) {
-        return;
-    }
     sim_count(&named_status);
     if (!page || !is_named(page, row->user)) {
         sim_breach(
@@ -413,9 +428,6 @@ static void row_check(const struct row *row)
             sim_breach(
                 "I41", "%s gets the text of %s, which nobody has sent", row->user, sim_id_text(row->id));
         }
-        return;
-    }
-    if (message->to_group || (message->page && message->page->to_group)) {
         return;
     }
     row_count(row, message);

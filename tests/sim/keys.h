@@ -11,7 +11,7 @@
  * 4. Whoever is named for an earlier page with its alert key, or for a page with its link key.
  * 5. For a linked message, a recall or a resend, whoever is named for its page.
  *
- * I35 checks messages to groups. A run with a recovery is not checked, because that may undo any command. */
+ * A run with a recovery is not checked, because that may undo any command. */
 #ifndef WP_SIM_KEYS_H
 #define WP_SIM_KEYS_H
 
@@ -21,7 +21,7 @@ void sim_keys_entry_begin(void);
 /* Within a new entry, this packed Envelope enters the user's mailbox, as the message `id` or its notice. */
 void sim_keys_queued(const uint8_t *id, const char *user, struct wp_slice envelope);
 /* After the entry, for each of its commands. */
-void sim_keys_follow(const struct sim_command *command);
+void sim_keys_follow(const struct wp_machine *machine, const struct sim_command *command);
 /* Checks what the entry has queued. */
 void sim_keys_entry_end(void);
 void sim_keys_free(void);

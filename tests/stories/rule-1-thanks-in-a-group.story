@@ -16,10 +16,10 @@ kim opens lift
   | kim:   buttons: take cant finish hide
 joy finishes lift with "She is back in bed"
   | ana's phone rings: "Urgent message"
-  | kim's phone rings: "Urgent message"
 kim opens lift
   | kim: [lift] urgent from ana for Ward7: "Bed 2 is on the floor" | Done
-  | kim:   urgent from joy: "She is back in bed"
+  | kim:   from joy: "She is back in bed"
+  | kim:   buttons: forward
 13:05 ana thanks for lift
 ana, joy, kim look
   | ana: nothing is waiting

@@ -964,6 +964,7 @@ int wp_message_letter(struct wp_core *core, const struct wp_row *row, const Wp__
     ret_letter->floor_us = message->floor_us;
     ret_letter->thread = message->thread;
     ret_letter->as_page = message->as_page;
+    ret_letter->is_announcement = message->is_announcement;
     ret_letter->corrects = message->corrects;
     return message->photo ? wp_photo_attach(core, ret_outgoing, ret_letter) : WP_OK;
 }

@@ -170,8 +170,7 @@ void wp_thread_people(struct wp_core *core, const struct wp_thread *thread, stru
 
 bool wp_page_can_travel(const Wp__HomeMessage *message)
 {
-    return wp_message_is_page(message) && strcmp(message->from, WP_SERVICE_NAME) != 0 &&
-           !wp_group_id_of_chat(message->chat);
+    return wp_message_is_page(message) && strcmp(message->from, WP_SERVICE_NAME) != 0;
 }
 
 bool wp_recent_page_find(
@@ -260,10 +259,13 @@ static Wp__Thread *thread_copy(struct wp_core *core, const Wp__Thread *said)
 static bool admits(struct wp_core *core, const struct wp_thread *thread, const Wp__HomeMessage *message)
 {
     struct wp_people people = {0};
+    if (wp_page_can_travel(thread->page)) {
+        return true;
+    }
     if (wp_group_id_of_chat(thread->page->chat) || wp_group_id_of_chat(message->chat)) {
         return false;
     }
-    if (message->mine || wp_page_can_travel(thread->page)) {
+    if (message->mine) {
         return true;
     }
     /* Any member may forward a team's chat, and only its writer's device is sure to know the members. */

@@ -31,7 +31,7 @@ void wp_people_add(const struct wp_core *core, struct wp_people *people, const c
 /* Adds the page's sender and addressee, whoever took it, and whoever has written or been written to since,
  * apart from former readers (former_readers.h). */
 void wp_thread_people(struct wp_core *core, const struct wp_thread *thread, struct wp_people *people);
-/* Whether it is a page that can reach further people: not a notice, and not a group's. */
+/* Whether it is a page that can reach further people, which a notice cannot. */
 bool wp_page_can_travel(const Wp__HomeMessage *message);
 /* Finds one of the newest 200 pages by its ID alone. */
 bool wp_recent_page_find(

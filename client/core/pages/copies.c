@@ -1,8 +1,7 @@
 /* Invariants:
- *   1. Nothing that was written in a group is passed on.
- *   2. Unless it is linked, what was written to a team leaves it only if the page's sender wrote or got it.
- *   3. A reply for a role that names no thread goes only to somebody to whom a person forwards the page.
- *   4. An unproven copy (proof.h) goes further only with a message that the user has written. */
+ *   1. Unless it is linked, what was written to a team leaves it only if the page's sender wrote or got it.
+ *   2. A reply for a role that names no thread goes only to somebody to whom a person forwards the page.
+ *   3. An unproven copy (proof.h) goes further only with a message that the user has written. */
 #include "client/core/pages/copies.h"
 
 #include <stdio.h>
@@ -24,7 +23,6 @@
 #include "client/core/status/stat_status.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
-#include "proto/group_id.h"
 
 static size_t copies_count(const Wp__HomeMessage *message, const char *person)
 {
@@ -40,7 +38,7 @@ static bool can_pass(const struct wp_row *row, const Wp__HomeMessage *message)
     bool is_readable = row->state != WP__HOME_STATE__HOME_UNREADABLE &&
                        row->state != WP__HOME_STATE__HOME_UNREADABLE_SEEN && !message->lost;
     return is_readable && !row->is_damaged && !message->recall &&
-           !(message->stat && message->stat->withdrawn) && !wp_group_id_of_chat(message->chat);
+           !(message->stat && message->stat->withdrawn);
 }
 
 void wp_copy_record(struct wp_core *core, Wp__HomeMessage *message, const Wp__HomeCopy *copy)

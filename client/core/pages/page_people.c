@@ -17,7 +17,6 @@
 #include "client/core/status/link_status.h"
 #include "client/core/status/role_status.h"
 #include "proto/address.h"
-#include "proto/group_id.h"
 #include "proto/role.h"
 
 #define REFRESH_MS 5000U  /* A list that is shown is fetched again at this age, */
@@ -115,8 +114,7 @@ static bool answers_mark(Wp__HomeMessage *page)
 
 static bool is_valid(const Wp__PageState *state)
 {
-    bool valid = wp_address_well_formed(state->address) && !wp_group_id_of_chat(state->address) &&
-                 state->n_people <= WP_PLAN_PEOPLE_MAX &&
+    bool valid = wp_address_well_formed(state->address) && state->n_people <= WP_PLAN_PEOPLE_MAX &&
                  (!state->holder[0] || wp_address_valid(state->holder));
     for (size_t i = 0; i < state->n_people && valid; i++) {
         valid = wp_address_valid(state->people[i]->name);

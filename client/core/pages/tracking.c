@@ -24,17 +24,22 @@ Wp__Purpose wp_track_purpose(struct wp_core *core, const Wp__HomeOutgoing *outgo
     /* A letter with an ID of its own has been sent before, under that ID. */
     bool is_first = letter->kind == WP__LETTER__KIND__TEXT && letter->id.len == 0 && !outgoing->alone &&
                     wp_message_get(core, outgoing->message, &row, &message) == WP_OK;
-    if (is_first && wp_message_is_chat(message)) {
+    if (is_first && (wp_message_is_chat(message) || message->is_announcement)) {
         return WP__PURPOSE__PURPOSE_CHAT;
     }
     if (outgoing->lane == WP__LANE__ROUTINE && !letter->as_page &&
         wp_address_parse(outgoing->to).kind != WP_ADDRESS_ROLE) {
         return WP__PURPOSE__PURPOSE_UNSTATED;
     }
-    if (is_first && wp_message_is_page(message) && !wp_group_id_of_chat(message->chat)) {
-        return WP__PURPOSE__PURPOSE_PAGE;
+    if (!is_first || !wp_message_is_page(message)) {
+        return WP__PURPOSE__PURPOSE_OTHER;
     }
-    return WP__PURPOSE__PURPOSE_OTHER;
+    /* Below feature level 7, no opening of a group's page counts, so the mark would end in a false warning.
+     */
+    if (outgoing->lane == WP__LANE__URGENT && wp_group_id_of_chat(message->chat)) {
+        return WP__PURPOSE__PURPOSE_UNSTATED;
+    }
+    return WP__PURPOSE__PURPOSE_PAGE;
 }
 
 /* Whether the queued RPC can take the ID of `ask` too. An open one has been packed already. */
@@ -126,8 +131,7 @@ void wp_track_opened(struct wp_core *core, const struct wp_row *row, const Wp__H
 
 static bool can_be_followed(const Wp__HomeMessage *page)
 {
-    return strcmp(page->from, WP_SERVICE_NAME) != 0 && !wp_group_id_of_chat(page->chat) &&
-           !wp_page_has_home(page);
+    return strcmp(page->from, WP_SERVICE_NAME) != 0 && !wp_page_has_home(page);
 }
 
 bool wp_track_taken(struct wp_core *core, const Wp__HomeMessage *page)

@@ -8,7 +8,6 @@
 #include "client/core/status/home_status.h"
 #include "client/core/status/homeless/event_log.h"
 #include "client/core/status/thread_status.h"
-#include "proto/group_id.h"
 
 #define READERS_MAX 16U /* Of one follow-up. A taker always finds room. */
 
@@ -51,9 +50,6 @@ static bool says_unopened(const Wp__HomeMessage *page, const Wp__HomeNotice *not
     }
     if (!page->mine) { /* It holds only if the sender has added this user, which may not be known yet. */
         return notice->kind == WP__HOME_NOTICE__KIND__UNOPENED;
-    }
-    if (notice->kind == WP__HOME_NOTICE__KIND__DELAYED) {
-        return !wp_group_id_of_chat(page->chat);
     }
     return true;
 }

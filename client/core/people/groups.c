@@ -277,9 +277,19 @@ void wp_groups_message_json(struct wp_core *core, const Wp__HomeMessage *message
     if (id) {
         json_object_set_new(out, "group", wp_groups_json(core, id, false));
     }
+    if (message->is_announcement && !message->is_page) {
+        json_object_set_new(out, "announcement", json_true());
+    }
     if (change && (size_t)change->kind < sizeof wordings / sizeof wordings[0]) {
         const Wp__HomeGroup *group = id ? wp_groups_find(core, id) : NULL;
         json_object_set_new(out, "change", json_string(wordings[change->kind].word));
         json_object_set_new(out, "text", sentence_json(core, group, change, &wordings[change->kind]));
     }
+}
+
+bool wp_message_stays_in_group(const Wp__HomeMessage *message)
+{
+    bool is_page = message->as_page || (message->lane != WP__LANE__ROUTINE && !message->is_announcement);
+    bool has_list = message->level >= 7 || (message->status && message->status->level >= 7);
+    return wp_group_id_of_chat(message->chat) && !(is_page && has_list);
 }

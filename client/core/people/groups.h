@@ -41,5 +41,7 @@ void wp_groups_tidy(struct wp_core *core);
 json_t *wp_groups_json(struct wp_core *core, const char *id, bool people);
 /* Adds "group" to the JSON of a message in a group, and to that of a change "change" and its sentence. */
 void wp_groups_message_json(struct wp_core *core, const Wp__HomeMessage *message, json_t *out);
+/* Whether it is a group's message that cannot be forwarded: chat, or a page from below feature level 7. */
+bool wp_message_stays_in_group(const Wp__HomeMessage *message);
 
 #endif

@@ -53,6 +53,7 @@
 #include "client/core/pages/statement.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
+#include "proto/group_id.h"
 
 #define MENDED_MS 60000u /* a device gets a new session at most so often */
 /* No user has this name. The ids under it were read on an earlier device, and their messages are not here. */
@@ -347,6 +348,7 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
         return;
     }
     message.as_page = letter->as_page;
+    message.is_announcement = letter->is_announcement && wp_group_id_of_chat(message.chat);
     if (is_strong) {
         wp_correction_read(core, letter, &message);
     }
@@ -486,6 +488,7 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
     }
     message.reply = letter->reply;
     message.as_page = letter->as_page;
+    message.is_announcement = letter->is_announcement && wp_group_id_of_chat(message.chat);
     wp_correction_read(core, letter, &message);
     bool has_list = letter->thread && letter->thread->n_people > 0;
     int64_t page = wp_thread_file(core, letter->thread, !has_list, &message);

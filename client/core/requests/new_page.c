@@ -33,11 +33,30 @@
     return WP_OK;
 }
 
+[[nodiscard]] static int announcement_prepare(
+    struct wp_request *request, Wp__HomeMessage *message, Wp__Letter *letter)
+{
+    const json_t *announce = json_object_get(request->in, "announce");
+    if (announce && !json_is_boolean(announce)) {
+        return WP_REFUSE(request, WP_E_INVALID, "\"announce\" must be true or false");
+    }
+    if (!json_is_true(announce)) {
+        return WP_OK;
+    }
+    if (!wp_group_id_of_chat(message->chat) || message->lane != WP__LANE__URGENT ||
+        json_object_get(request->in, "page") || wp_json_true(request->in, "as_page")) {
+        return WP_REFUSE(request, WP_E_INVALID, "only an urgent message to a group can be an announcement");
+    }
+    message->is_announcement = letter->is_announcement = true;
+    return WP_OK;
+}
+
 int wp_new_page_prepare(
     struct wp_core *core, struct wp_request *request, Wp__HomeMessage *message, Wp__Letter *letter)
 {
     bool as_page = false;
     WP_TRY(as_page_read(request, &as_page));
+    WP_TRY(announcement_prepare(request, message, letter));
     if (wp_json_is(request->in, "do", "correct")) {
         struct wp_row row;
         Wp__HomeMessage *old;
@@ -55,9 +74,6 @@ int wp_new_page_prepare(
     }
     if (message->lane != WP__LANE__ROUTINE || wp_message_address(message).kind == WP_ADDRESS_ROLE) {
         return WP_OK; /* It is a page already. */
-    }
-    if (wp_group_id_of_chat(message->chat)) {
-        return WP_REFUSE(request, WP_E_INVALID, "a routine message to a group cannot be a page");
     }
     message->as_page = letter->as_page = true;
     return WP_OK;

@@ -242,7 +242,7 @@ static char **names_copy(struct wp_core *core, const struct wp_people *people)
     if (message->lane == WP__LANE__STAT) {
         return WP_REFUSE(request, WP_E_INVALID, "a STAT needs a user, team or role, so that it can escalate");
     }
-    if (wp_group_id_of_chat(page->chat)) {
+    if (wp_message_stays_in_group(page)) {
         return WP_REFUSE(request, WP_E_DENIED, "what is written in a group stays among its members");
     }
     if (core->outgoing_count + people.count * (subject->thread.count + 2) >= WP_OUTBOX_MAX) {
@@ -332,7 +332,7 @@ int wp_reply_prepare(
     static const Wp__Thread empty = WP__THREAD__INIT;
     const json_t *reply_to = json_object_get(request->in, "reply_to");
     bool has_list = json_object_get(request->in, "people") != NULL;
-    bool is_personal = wp_json_true(request->in, "personal");
+    bool is_personal = wp_json_true(request->in, "personal") || message->is_announcement;
     struct subject subject;
     *ret_page = 0;
     if (!reply_to && has_list) {

@@ -100,6 +100,9 @@ static int send_read(struct wp_core *core, struct wp_request *request, Wp__HomeO
     }
     outgoing->to = wp_text_copy(core, team ? team : to);
     outgoing->to_team = team != NULL;
+    if (wp_json_true(request->in, "announce")) {
+        outgoing->lane = WP__LANE__URGENT;
+    }
     outgoing->ttl_s = (uint32_t)number_get(request, "ttl", 0, 30 * 24 * 3600);
     outgoing->plain = json_is_true(json_object_get(request->in, "plain"));
     for (int i = 0; lane && i < 3; i++) {

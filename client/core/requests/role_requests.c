@@ -240,7 +240,7 @@ int wp_plan_request(struct wp_core *core, struct wp_request *request)
     }
     struct wp_plan_walk walk = {
         .address = wp_address_of_chat(chat), .since_ms = request->waits, .began_ms = request->nonce};
-    bool ready = !wp_held_parts_allowed(walk.address) || wp_held_parts_walk(core, &walk);
+    bool ready = wp_held_parts_walk(core, &walk);
     request->nonce = walk.began_ms;
     if (!ready) {
         return WP_E_BUSY;

@@ -13,7 +13,6 @@
 #include "client/core/status/homeless/event_log.h"
 #include "client/core/status/status.h"
 #include "proto/address.h"
-#include "proto/group_id.h"
 
 static const char *const manners[WP_MANNERS] = {[WP_MANNER_NORMAL] = "normal",
     [WP_MANNER_QUIET] = "quiet",
@@ -137,8 +136,7 @@ int wp_text_room_check(struct wp_request *request, const Wp__HomeMessage *page)
 static bool needs_letter(const Wp__HomeMessage *page, const Wp__HomeMessage *message)
 {
     bool is_systems = !page->mine && page->sealing != WP__SEALING__DEVICE && !page->unverified;
-    return wp_group_id_of_chat(page->chat) ||
-           (is_systems && wp_message_address(message).kind == WP_ADDRESS_USER);
+    return is_systems && wp_message_address(message).kind == WP_ADDRESS_USER;
 }
 
 enum wp_text_route wp_text_route_choose(

@@ -32,7 +32,6 @@
 #include "client/core/status/proof.h"
 #include "proto/address.h"
 #include "proto/crypto/act_signature.h"
-#include "proto/group_id.h"
 
 #define TEXT_WAIT_MS 3000U /* For a text that the list names, and that is still in this user's mailbox. */
 #define NAME_SIZE 24U
@@ -114,11 +113,6 @@ static bool page_locate(struct wp_core *core, struct attempt *attempt)
     struct wp_link_text *link = &attempt->link;
     Wp__HomeMessage *page = link->page;
     attempt->page.sender = page->from;
-    if (wp_group_id_of_chat(page->chat)) {
-        attempt->page.id = wp_page_newest_id(page);
-        attempt->page.address = page->chat;
-        return true;
-    }
     if (page->status && (!link->message || !wp_page_has_home(page))) {
         attempt->page.id = page->status->page->id;
         attempt->page.address = page->status->address;
@@ -253,8 +247,7 @@ static bool text_prepare(struct wp_core *core, struct attempt *attempt)
         return false; /* Its ID may still change. */
     }
     attempt->queued->act->id = wp_message_reference(link->message).id;
-    bool has_readers = wp_page_has_home(link->page) && !wp_group_id_of_chat(link->page->chat);
-    if (has_readers && !readers_serve(core, attempt, &sent_to, &text)) {
+    if (wp_page_has_home(link->page) && !readers_serve(core, attempt, &sent_to, &text)) {
         return false;
     }
     text.lane = link->message->lane;

@@ -14,7 +14,6 @@
 #include "client/core/keys/shift_devices.h"
 #include "client/core/pages/tracking.h"
 #include "client/core/state/questions.h"
-#include "proto/group_id.h"
 #include "proto/mailbox_key.h"
 
 #define NEXT_COVERS_MAX 8U
@@ -40,26 +39,14 @@ static void round_trip_measure(struct wp_core *core, const struct wp_question *q
     core->round_trip_ms = sample_ms > smoothed_ms ? sample_ms : smoothed_ms;
 }
 
-bool wp_held_parts_allowed(const char *address)
-{
-    struct wp_address to = wp_address_parse(address);
-    return to.kind != WP_ADDRESS_TEAM || !wp_group_id_valid(to.name);
-}
-
 bool wp_held_parts_wanted(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter)
 {
     bool escalates = outgoing->lane == WP__LANE__STAT && (!outgoing->alone || outgoing->replay);
     if (outgoing->lane == WP__LANE__URGENT && core->policy.urgent_climbs) {
         escalates = wp_track_purpose(core, outgoing, letter) == WP__PURPOSE__PURPOSE_PAGE;
     }
-    if (letter->kind != WP__LETTER__KIND__TEXT || !outgoing->message ||
-        (!escalates && wp_address_parse(outgoing->to).kind != WP_ADDRESS_ROLE)) {
-        return false;
-    }
-    char written_to[WP_ADDRESS_SIZE];
-    wp_address_format(outgoing->to_team || letter->to_team ? WP_ADDRESS_TEAM : WP_ADDRESS_USER,
-        letter->to_team ? letter->to : outgoing->to, written_to);
-    return wp_held_parts_allowed(written_to);
+    return letter->kind == WP__LETTER__KIND__TEXT && outgoing->message &&
+           (escalates || wp_address_parse(outgoing->to).kind == WP_ADDRESS_ROLE);
 }
 
 [[nodiscard]] static int question_ask(void *context, const struct wp_plan_question *question)

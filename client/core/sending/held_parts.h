@@ -10,8 +10,6 @@
 
 #define WP_HELD_WAIT_MS 500U /* wp_plan_walk.wait_ms */
 
-/* Whether a message to this address can have any. What is written in a group stays among its members. */
-bool wp_held_parts_allowed(const char *address);
 /* Whether the letter gets held key parts: it is a STAT or urgent page that may go to a cover, or is for a
  * role. */
 bool wp_held_parts_wanted(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter);

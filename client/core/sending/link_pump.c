@@ -29,7 +29,6 @@
 #include "client/core/status/homeless/event_log.h"
 #include "client/core/status/link_status.h"
 #include "proto/address.h"
-#include "proto/group_id.h"
 
 #define AWAITED_MS 3000U /* How long a message that has left the outbox reads "Sending" for its link. */
 #define AWAITED_PHOTO_MS 10000U
@@ -194,13 +193,8 @@ static void rpc_open(struct wp_core *core, struct wp_link_text *link, Wp__LinkAs
 {
     Wp__PageAsk page = WP__PAGE_ASK__INIT;
     page.sender = link->page->from;
-    if (wp_group_id_of_chat(link->page->chat)) {
-        page.id = wp_page_newest_id(link->page);
-        page.address = link->page->chat;
-    } else {
-        page.id = link->page->list->id;
-        page.address = link->page->home_address;
-    }
+    page.id = link->page->list->id;
+    page.address = link->page->home_address;
     ask->page = &page;
     int error = wp_question_ask(core, "link", "", NULL, &ask->base);
     ask->page = NULL;
@@ -272,9 +266,7 @@ static void entry_try(struct wp_core *core, struct wp_queued_link *entry)
     if (entry->tried_ms == 0) {
         entry->tried_ms = core->now_ms;
     }
-    /* A group's page has no list, but its home has numbered the texts that came with acts. */
-    bool needs_list = !entry->is_recall || !wp_group_id_of_chat(link.page->chat);
-    if (needs_list && !wp_page_people_are_fresh(link.page, entry->tried_ms, WP_LINK_LIST_FRESH_MS)) {
+    if (!wp_page_people_are_fresh(link.page, entry->tried_ms, WP_LINK_LIST_FRESH_MS)) {
         wp_page_people_fetch(core, entry->page, link.page);
         if (!wp_page_can_travel(link.page)) {
             link_end(core, &link, entry->is_recall ? WP_LINK(RECALLED) : WP_LINK(UNLISTED));
@@ -284,7 +276,7 @@ static void entry_try(struct wp_core *core, struct wp_queued_link *entry)
     if (entry->since_ms == 0) {
         entry->since_ms = entry->began_ms = core->now_ms;
     }
-    if (needs_list && wp_page_is_unlisted(link.page)) {
+    if (wp_page_is_unlisted(link.page)) {
         unlisted_handle(core, &link);
     } else if (!entry->is_recall) {
         deposit(core, &link);

@@ -13,6 +13,9 @@ bool wp_message_is_page(const Wp__HomeMessage *message)
     if (message->is_page || message->as_page || message->lane == WP__LANE__STAT) {
         return true;
     }
+    if (message->is_announcement) {
+        return false;
+    }
     if (message->service) { /* A notice with a sender stands for a page that cannot be shown. */
         return message->service->sender[0] != '\0';
     }

@@ -2,10 +2,10 @@
 
 #include <string.h>
 
+#include "client/core/people/groups.h"
 #include "client/core/status/homeless/event_log.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
-#include "proto/group_id.h"
 
 #define SIGNATURE_WAIT_MS 15000U /* The act of an open STAT's taker follows their acknowledgement. */
 
@@ -260,7 +260,7 @@ static void actions_set(const struct wp_row *row, const Wp__HomeMessage *page,
     const struct wp_page_summary *summary, struct wp_work *work)
 {
     bool has_text = wp_page_has_text(row, page);
-    work->can_forward = has_text && !wp_group_id_of_chat(page->chat) &&
+    work->can_forward = has_text && !wp_message_stays_in_group(page) &&
                         (!wp_stat_of(page)->closed || work->assignment.was_taken);
     work->can_take = has_text && summary->can_take;
     work->can_decline = has_text && summary->can_decline;

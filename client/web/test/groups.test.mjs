@@ -60,6 +60,18 @@ test("a group of three is started and written to in six taps", async () => {
 
 // Only the full suite runs the tests below.
 
+test("an urgent message to a group can be an announcement, which is no page", async () => {
+  await ann.tap("Urgent or photo");
+  await ann.tap("Urgent");
+  await ann.sees("You ask: one of them takes it.");
+  await ann.tap("Announce");
+  await ann.field.fill("The lifts are out of order");
+  await ann.audit();
+  await ann.tap("Send");
+  await ann.page.locator(".message", { hasText: "The lifts are out of order" }).getByText("Urgent announcement").waitFor();
+  await received(bob, "The lifts are out of order");
+});
+
 test("an owner adds and removes people", async () => {
   await ward.ctl("user", "set", "dev", "--phone", "4712");
   await ann.tap("Details");

@@ -215,6 +215,9 @@ void wp_machine_untaken_each(const struct wp_machine *machine, uint64_t since_ms
             }
             const struct wp_party *party = wp_party_of(parties, turn);
             const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(party->name));
+            if (wp_page_is_to_group(&trace->page) && wp_machine_duty(machine, party->name).off_duty) {
+                continue; /* People stay in their groups when they go home. */
+            }
             /* An older device does not report a Can't, which may have followed the opening. */
             if (mailbox && !(party->has_opened && wp_paging_has_older_device(machine, mailbox))) {
                 each(context, mailbox->number, turn->time_ms);

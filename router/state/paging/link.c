@@ -32,7 +32,7 @@ static struct wp_trace *page_find(struct wp_machine *machine, const Wp__PageAsk 
     struct wp_trace *found = NULL;
     for (struct wp_trace *trace = wp_trace_newest(machine, ask->id.data); trace; trace = trace->same_id) {
         const struct wp_page *page = &trace->page;
-        if (!(wp_page_has_list(page) || wp_page_is_group_page(page)) ||
+        if (!(wp_page_has_list(page) || (page->head.rules->decides && wp_page_stays_in_group(page))) ||
             strcmp(page->head.sender, ask->sender) != 0 ||
             (ask->address[0] && strcmp(page->head.address, ask->address) != 0)) {
             continue;

@@ -53,6 +53,15 @@ static bool is_traced_anyway(const struct wp_machine *machine, const Wp__Header 
            (header->link_key.len && machine->level >= 5) || wp_trace_lane_shown(machine, header->lane);
 }
 
+static bool is_to_group(const Wp__Header *header)
+{
+    const char *team = header->team;
+    if (header->to_team) {
+        team = header->recipient;
+    }
+    return wp_group_id_valid(team);
+}
+
 /* Whether the sender's device says that the message is a page, which from feature level 6 holds in any lane.
  */
 static bool is_marked_page(const struct wp_machine *machine, const Wp__Header *header)
@@ -65,7 +74,9 @@ static bool is_marked_page(const struct wp_machine *machine, const Wp__Header *h
  * that, or have no trace of it. */
 static bool is_followed(const struct wp_machine *machine, const Wp__Header *header)
 {
-    if (machine->level < 4 || header->quiet ||
+    bool is_announcement =
+        machine->level >= 7 && header->purpose == WP__PURPOSE__PURPOSE_CHAT && is_to_group(header);
+    if (machine->level < 4 || header->quiet || is_announcement ||
         (!is_from_system(header) && header->lane != WP__LANE__URGENT && !is_marked_page(machine, header))) {
         return false;
     }
@@ -168,7 +179,10 @@ static void opening_expect(
     if (head->from_system) {
         head->awaits_opening = is_page && header->lane != WP__LANE__STAT;
     } else if (is_page && header->lane != WP__LANE__STAT && header->sealing == WP__SEALING__DEVICE) {
-        head->warns_sender = header->purpose == WP__PURPOSE__PURPOSE_PAGE;
+        /* A device does not mark a group's urgent page, because it cannot be sure of the feature level. */
+        bool is_groups = head->rules->lists_groups && header->purpose == WP__PURPOSE__PURPOSE_UNSTATED &&
+                         is_to_group(header);
+        head->warns_sender = header->purpose == WP__PURPOSE__PURPOSE_PAGE || is_groups;
         head->awaits_opening =
             head->warns_sender || (header->purpose == WP__PURPOSE__PURPOSE_UNSTATED && header->to_role);
     }
@@ -179,7 +193,7 @@ static bool is_climber(const struct wp_machine *machine, const struct wp_page_he
     const struct wp_address to = wp_address_parse(head->address);
     return machine->level >= 6 && machine->limits.urgent_climbs && machine->limits.urgent_deadline_s > 0 &&
            head->warns_sender && head->lane == WP__LANE__URGENT &&
-           !(to.kind == WP_ADDRESS_TEAM && wp_group_id_valid(to.name));
+           (head->rules->lists_groups || to.kind != WP_ADDRESS_TEAM || !wp_group_id_valid(to.name));
 }
 
 /* The head borrows from `header` and `address`. `refusal` is the submit's, or WP_OK. Returns false if the

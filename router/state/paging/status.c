@@ -170,7 +170,8 @@ static uint64_t named_ms(const struct wp_machine *machine, const struct wp_page 
 [[nodiscard]] static int person_add(
     struct wp_buffer *people, const struct wp_page *page, const struct wp_page_world *world, const char *name)
 {
-    if (page->addressing->has_members && wp_page_is_at_address(page, world, name)) {
+    if (page->addressing->has_members && !wp_page_has_fixed_members(page) &&
+        wp_page_is_at_address(page, world, name)) {
         return WP_OK;
     }
     return wp_buffer_append(people, (const void *)&name, sizeof name);
@@ -181,7 +182,7 @@ static uint64_t named_ms(const struct wp_machine *machine, const struct wp_page 
     const struct wp_page *page, const struct wp_page_world *world, struct wp_buffer *people)
 {
     struct wp_page_team team = {0};
-    if (page->addressing->has_members && !page->head.is_unrouted) {
+    if (page->addressing->has_members && !page->head.is_unrouted && !wp_page_has_fixed_members(page)) {
         WP_TRY(world->view->team(world->context, wp_address_parse(page->head.address).name, &team));
     }
     if (team.members.count > 0) {
@@ -189,7 +190,7 @@ static uint64_t named_ms(const struct wp_machine *machine, const struct wp_page 
             wp_buffer_append(people, (const void *)team.members.many, team.members.count * sizeof(char *)));
     }
     if (!wp_page_has_list(page)) {
-        return WP_OK; /* What happens in a group stays among its members. */
+        return WP_OK;
     }
     for (uint32_t i = 0; i < page->status.part_count; i++) {
         if (wp_address_valid(page->status.parts[i].name)) {

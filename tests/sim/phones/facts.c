@@ -76,6 +76,11 @@ static uint32_t covering(const char *address, uint64_t visited)
     return found;
 }
 
+static bool is_to_group(const struct sim_post *page)
+{
+    return strncmp(page->to, "#group-", strlen("#group-")) == 0;
+}
+
 bool sim_post_climbs(const struct sim_post *page)
 {
     return sim_cluster.urgent_climbs && strcmp(page->lane, "urgent") == 0 && !page->is_from_system;
@@ -150,7 +155,7 @@ void sim_members_set(const char *address, uint32_t members)
         (void)snprintf(memberships[membership_count++].address, sizeof memberships[0].address, "%s", address);
     }
     for (struct sim_post *page = posts; page < posts + post_count; page++) {
-        if (strcmp(page->to, address) == 0 && sim_post_is_to_group(page)) {
+        if (strcmp(page->to, address) == 0 && is_to_group(page)) {
             page->removed |= memberships[i].people & ~members;
         }
     }
@@ -278,9 +283,9 @@ const struct sim_post *sim_post_origin(const struct sim_post *post)
     return origin;
 }
 
-bool sim_post_is_to_group(const struct sim_post *page)
+bool sim_post_stays_in_group(const struct sim_post *page)
 {
-    return strncmp(page->to, "#group-", strlen("#group-")) == 0;
+    return sim_cluster.first_level < 7 && is_to_group(page);
 }
 
 bool sim_post_is_void(const struct sim_post *post)

@@ -38,12 +38,13 @@ struct sim_post {
 
     /* The rest is only for a first post. */
     bool is_from_system;
+    bool is_announcement;
     bool was_vacant; /* At some time, nobody but its sender has held its role. */
     char alert_key[32], link_key[32];
     struct sim_post *correction; /* The next page with its alert key. */
     uint32_t named;              /* Who may get its texts. */
     uint32_t named_twice;        /* Who has it through more than one forward, or through its address. */
-    uint32_t removed;     /* Who has since been removed from its group, and so gets nothing more of it. */
+    uint32_t removed;     /* Who has since been removed from its group, and may get nothing more of it. */
     uint32_t takers;      /* Who has tapped Take or Done. */
     uint32_t dropped;     /* Who had it only through a forward that was withdrawn. */
     uint32_t unforwarded; /* To whom a forward of it was withdrawn, even if they may get it in another way. */
@@ -81,7 +82,8 @@ const struct sim_post *sim_post_origin(const struct sim_post *post);
 /* Puts the reader of a new forward on the side or sides that it may bring them to. */
 void sim_forward_note(const struct sim_post *forward, bool is_instead);
 
-bool sim_post_is_to_group(const struct sim_post *page);
+/* Whether it is a group's, in a run that began below feature level 7. Such a page has no list or deadline. */
+bool sim_post_stays_in_group(const struct sim_post *page);
 /* Whether the post or its page was withdrawn, or its page corrected. */
 bool sim_post_is_void(const struct sim_post *post);
 

@@ -185,8 +185,8 @@ static void deadline_judge(const struct sim_views *views)
     uint32_t steady = sim_views_steady(views, page);
     bool is_had =
         (page->takers & page->answerers) || (!sim_post_climbs(page) && (page->openers & page->answerers));
-    if (strcmp(page->lane, "urgent") != 0 || is_had || page->enders || sim_post_is_to_group(page) ||
-        !(steady & writer)) {
+    if (strcmp(page->lane, "urgent") != 0 || is_had || page->enders || page->is_announcement ||
+        sim_post_stays_in_group(page) || !(steady & writer)) {
         return;
     }
     uint32_t told = sim_views_reading(views, "call") | sim_views_reading(views, "can't take it") |
@@ -247,7 +247,7 @@ static void warning_judge(const struct sim_views *views, const struct sim_phone 
     if (reader && are_steady(views, reader)) {
         sim_count(&warned);
         is_true = owes_text(views, reader, wp_json_true(not_seen, "late"));
-        if (!is_true && sim_post_is_to_group(page)) {
+        if (!is_true && sim_post_stays_in_group(page)) {
             sim_verdict_hazard(&opened_early, page);
             is_true = true;
         }

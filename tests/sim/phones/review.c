@@ -182,7 +182,7 @@ static void link_judge(const struct sim_views *views, const struct sim_post *rep
     const struct sim_post *page = views->page;
     uint32_t at_work =
         (page->takers | page->forwarded | sim_members(page->to)) & sim_views_steady(views, page);
-    if (sim_post_is_to_group(page) || sim_post_is_void(reply) || sim_status_is(own, "undelivered")) {
+    if (sim_post_stays_in_group(page) || sim_post_is_void(reply) || sim_status_is(own, "undelivered")) {
         return;
     }
     for (size_t i = 0; i < views->count; i++) {

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "proto/group_id.h"
 #include "tests/sim/phones/step.h"
 #include "tests/sim/phones/transcript.h"
 
@@ -100,8 +101,11 @@ static void parties_append(struct line *line, const json_t *message)
         line_append(line, "from %s", is_mine ? "you" : sender_name(message));
     }
     if (!is_mine && is_page && json_object_get(message, "addressed")) {
-        line_append(line, " %s %s", wp_json_true(message, "as_cover") ? "as cover for" : "for",
-            wp_json_text(json_object_get(message, "addressed"), "chat"));
+        const char *addressed = wp_json_text(json_object_get(message, "addressed"), "chat");
+        if (wp_group_id_of_chat(addressed)) {
+            addressed = "a group";
+        }
+        line_append(line, " %s %s", wp_json_true(message, "as_cover") ? "as cover for" : "for", addressed);
     } else if (!is_mine && is_page && chat[0] == '#') {
         line_append(line, " for %s", chat_name(message));
     }

@@ -49,6 +49,10 @@ static void message_send(const struct sim_step *step)
 {
     struct sim_post draft = {0};
     const char *lane = sim_step_word(step, "urgent");
+    if (sim_step_has(step, "announces")) {
+        draft.is_announcement = true;
+        lane = "urgent";
+    }
     field_copy(draft.to, sizeof draft.to, sim_use_address(sim_step_word(step, "ADDRESS")));
     field_copy(draft.lane, sizeof draft.lane, lane ? lane : "routine");
     sim_use_begin(step->phone);
@@ -59,6 +63,9 @@ static void message_send(const struct sim_step *step)
         draft.to + (draft.to[0] != '%'), "lane", draft.lane);
     if (sim_step_has(step, "routinely")) {
         json_object_set_new(members, "as_page", json_true());
+    }
+    if (draft.is_announcement) {
+        json_object_set_new(members, "announce", json_true());
     }
     if (step->post) {
         json_object_set_new(members, "reply_to", json_string(step->post->id));
@@ -476,6 +483,7 @@ const struct sim_verb sim_page_verbs[] = {
     {"LIST looks|look|triages|triage", list_show},
     {"PHONE checks the state", state_show},
     {"PHONE pages|texts ADDRESS [urgent|stat] TEXT [with a photo] [quoting POST] [as NAME]", message_send},
+    {"PHONE announces to ADDRESS TEXT [as NAME]", message_send},
     {"PHONE pages ADDRESS routinely TEXT [with a photo] [as NAME]", message_send},
     {"PHONE opens what is unread", pages_sweep},
     {"PHONE hands every open page over to USER", pages_sweep},

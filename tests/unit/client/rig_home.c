@@ -236,7 +236,7 @@ static bool was_sent_to(const struct rig_page *page, const Wp__LinkAsk *link, co
             return true;
         }
     }
-    return wp_group_id_of_chat(page->address) != NULL;
+    return false;
 }
 
 static void link_spread(struct rig_device *from, struct rig_page *page, const Wp__LinkAsk *link)

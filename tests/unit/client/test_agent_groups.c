@@ -496,6 +496,32 @@ TEST(a_sender_can_recall_after_leaving)
     assert_string_equal(rig_chat(dev, chat), "new bob added you.|read ann left.");
 }
 
+static int announce(const char *to, const char *more)
+{
+    json_decref(request.in);
+    json_decref(request.out);
+    request = (struct wp_request){.in = json_loads(more, 0, NULL), .out = json_object()};
+    json_object_update_missing_new(request.in,
+        json_pack("{s:s, s:s, s:s, s:b}", "do", "send", "team", to, "text", "lifts", "announce", true));
+    int error = wp_request_do(ann->core, &request);
+    rig_run(rig);
+    return error;
+}
+
+TEST(only_an_urgent_message_to_a_group_is_an_announcement)
+{
+    assert_int_equal(create(), WP_OK);
+    assert_int_equal(announce("icu", "{}"), WP_E_INVALID);
+    assert_int_equal(announce(cluster.id, "{\"lane\": \"stat\"}"), WP_E_INVALID);
+    assert_int_equal(announce(cluster.id, "{\"as_page\": true}"), WP_E_INVALID);
+    assert_int_equal(announce(cluster.id, "{\"announce\": 1}"), WP_E_INVALID);
+    assert_int_equal(announce(cluster.id, "{}"), WP_OK);
+    const json_t *message = rig_last(bob);
+    assert_string_equal(json_string_value(json_object_get(message, "lane")), "urgent");
+    assert_true(json_is_true(json_object_get(message, "announcement")));
+    assert_null(json_object_get(message, "work"));
+}
+
 TEST(refusals_say_what_is_wrong)
 {
     static const struct {

@@ -646,13 +646,6 @@ TEST(test_a_long_list_of_roles_can_be_continued)
     rig->directory = NULL;
 }
 
-TEST(test_a_group_has_no_plan)
-{
-    rig_write(ann, "#group-bcdfghjkmnpqrs", "stat", "arrest");
-    assert_int_equal(cluster.accepted, 1);
-    assert_int_equal(cluster.plans, 0);
-}
-
 TEST(test_a_stat_is_encrypted_for_the_fallback)
 {
     rig_add(rig, "desk", "phone");

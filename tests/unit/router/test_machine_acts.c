@@ -936,13 +936,47 @@ TEST(asking_again_brings_in_the_present_holder_with_enclosures)
 
 /* Groups and large teams. */
 
-TEST(a_groups_page_has_a_status_and_its_texts_are_no_links)
+static void group_start(char address[WP_ADDRESS_SIZE])
 {
-    char address[WP_ADDRESS_SIZE];
     fixture_begin(&f);
     fixture_group(&f, "ann", NULL, "bob");
     wp_address_format(WP_ADDRESS_TEAM, fixture_apply(&f)->group, address);
     catch_up();
+}
+
+TEST(a_groups_page_lists_its_members_until_they_are_removed)
+{
+    char address[WP_ADDRESS_SIZE];
+    group_start(address);
+    const struct sent page = page_send_to(&ann, address, URGENT, NAMES("ann", "bob"));
+    catch_up();
+    assert_int_equal(list_fetch("cem", &page), WP_E_NOT_FOUND);
+    assert_int_equal(list_fetch("bob", &page), WP_OK);
+    assert_false(listing.state.is_broadcast);
+    assert_int_equal(listing.state.n_people, 1);
+    fixture_begin(&f);
+    fixture_group(&f, "ann", address + 1, "bob");
+    fixture_apply(&f);
+    catch_up();
+    assert_int_equal(list_fetch("bob", &page), WP_E_NOT_FOUND);
+}
+
+TEST(an_announcement_to_a_group_is_no_page)
+{
+    char address[WP_ADDRESS_SIZE];
+    group_start(address);
+    next.purpose = WP__PURPOSE__PURPOSE_CHAT;
+    const struct sent announcement = page_send_to(&ann, address, URGENT, NAMES("ann", "bob"));
+    catch_up();
+    assert_int_equal(list_fetch("ann", &announcement), WP_E_NOT_FOUND);
+    pass(URGENT_MS);
+    assert_string_equal(news("ann"), "");
+}
+
+TEST_WITH(a_groups_page_of_level_6_has_a_status_and_its_texts_are_no_links, set_up_at_level_6, tear_down)
+{
+    char address[WP_ADDRESS_SIZE];
+    group_start(address);
     const struct sent page = page_send_to(&ann, address, URGENT, NAMES("ann", "bob"));
     catch_up();
     assert_int_equal(list_fetch("cem", &page), WP_E_NOT_FOUND);

@@ -70,6 +70,7 @@ export function Bubble({ message, found, follows, namesake, writable, urgent, re
         {message.photo && <Photo message={message} size={message.photo} />}
         {correction && <span class="tag">{replaced ? "Earlier correction" : "Corrected to"}</span>}
         {urgent && !correction && <span class="tag urgent">{LANES.urgent}</span>}
+        {message.announcement && <span class="tag urgent">Urgent announcement</span>}
         <div class="body">
           <Text message={message} found={found} />
           <button type="button" class="meta" title="Details and actions" aria-haspopup="dialog" onClick={() => act("details", message)}>

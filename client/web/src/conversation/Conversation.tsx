@@ -18,7 +18,7 @@ import { hasKeyboard, useFocus } from "../ui/focus";
 import { IconButton } from "../ui/Icon";
 import type { Open, Show } from "../view";
 import { About } from "./About";
-import { audienceOf, destinationOf } from "./compose";
+import { asksOf, audienceOf, destinationOf } from "./compose";
 import { Composer, Toggle } from "./Composer";
 import { changeDraft, moveDraft, useDraft } from "./drafts";
 import { inOrder } from "./entries";
@@ -53,10 +53,11 @@ export function Conversation({ peer, chat, row, at, peers, teams, pages, open, s
   const messages = useMemo(() => history.messages && inOrder(history.messages), [history.messages]);
   const [about, setAbout] = useState(false);
   const lane = useDraft(peer.chat, (draft) => draft.lane);
-  const announces = useDraft(peer.chat, (draft) => draft.announces === true);
+  const announces = useDraft(peer.chat, (draft) => draft.announces);
   const address = parseAddress(peer.chat);
   const outsider = address.kind === "team" && !isGroup(peer.chat) && teams?.includes(address.name) === false;
-  const asks = outsider && !announces && lane === "routine";
+  const choice = asksOf(peer.chat, { lane, announces }, outsider);
+  const asks = choice ?? lane !== "routine";
   const writes = !chat || asks || isRole(peer.chat) || lane !== "routine" || (chat.last.change === "create" && chat.unread === 0);
   const title = useFocus<HTMLHeadingElement>(!writes && !hasKeyboard());
   const last = messages?.filter(({ change }) => !change).at(-1);
@@ -132,16 +133,17 @@ export function Conversation({ peer, chat, row, at, peers, teams, pages, open, s
       {writable && (
         <Composer
           slot={peer.chat}
-          destination={destinationOf(peer.chat, asks)}
-          audience={audienceOf(peer, lane, asks)}
+          destination={destinationOf(peer.chat, choice, lane)}
+          audience={audienceOf(peer, lane, choice)}
           placeholder={
-            (role ?? asks) || lane !== "routine" ? "Bed, patient, need" : isTeam(peer.chat) && !peer.group ? "To the team only" : "Message"
+            (role ?? asks) ? "Bed, patient, need" : isTeam(peer.chat) && !peer.group ? "To the team only" : "Message"
           }
           focused={writes}
           quickReplies={
             !role &&
             (!isTeam(peer.chat) || isGroup(peer.chat)) &&
             lane === "routine" &&
+            !asks &&
             !history.behind &&
             last?.mine === false &&
             !last.work &&
@@ -151,7 +153,7 @@ export function Conversation({ peer, chat, row, at, peers, teams, pages, open, s
           messages={messages}
           onSent={(message) => (message.work ? show(message) : at && showNewest())}
         >
-          {outsider && lane === "routine" && (
+          {choice !== undefined && (
             <div class="beside" role="group" aria-label="Ask or announce">
               <Toggle label="Ask" on={asks} onClick={() => changeDraft(peer.chat, { announces: false })} />
               <Toggle label="Announce" on={!asks} onClick={() => changeDraft(peer.chat, { announces: true })} />
@@ -159,7 +161,7 @@ export function Conversation({ peer, chat, row, at, peers, teams, pages, open, s
             </div>
           )}
           {!role && !asks && lane === "routine" && last?.work?.open && <p class="hint">This is chat. To reply about a page, open it.</p>}
-          {(role ?? (asks || lane !== "routine")) && messages?.some(({ work }) => work?.open) && (
+          {(role ?? asks) && messages?.some(({ work }) => work?.open) && (
             <p class="hint">To follow up on a page above, open it instead.</p>
           )}
           {(lane === "stat" || role) && (

@@ -1,5 +1,5 @@
 // A draft, and who gets one that is written in a conversation. A draft belongs to the screen on which it was typed.
-import { formatAddress, isRole, parseAddress } from "../address";
+import { formatAddress, isGroup, isRole, parseAddress } from "../address";
 import type { Lane, Peer, Requests } from "../device/api";
 import { explain, slugOf } from "../errors";
 import { peerName, type Phrase } from "../text";
@@ -20,7 +20,7 @@ export interface Draft {
   urgent?: boolean;
   /** On a page: the key of the heading that the user saw when she began. */
   heading?: number;
-  /** To a team that the user is not in: it is chat, and not a page. */
+  /** To a group, or a team that the user is not in: it is no page. Absent until the user chooses. */
   announces?: boolean;
   /** The key of the message that it quotes. */
   quote?: number;
@@ -31,7 +31,7 @@ export interface Draft {
   problem: string;
 }
 
-export type Destination = Pick<Requests["send"][0], "to" | "team" | "as_page" | "page" | "heading" | "quiet" | "manner">;
+export type Destination = Pick<Requests["send"][0], "to" | "team" | "as_page" | "announce" | "page" | "heading" | "quiet" | "manner">;
 
 export const EMPTY: Draft = {
   text: "",
@@ -77,14 +77,23 @@ export function afterFailure(unsent: Draft, since: Draft, error: unknown): Parti
   };
 }
 
-/** `asks`: a routine message to a team is a page. */
-export function destinationOf(chat: string, asks = false): Destination {
+/** Whether a message to a team asks with a page or only announces; undefined if there is no such choice. */
+export function asksOf(chat: string, { lane, announces }: Pick<Draft, "lane" | "announces">, outsider: boolean): boolean | undefined {
+  if (isGroup(chat) && lane !== "stat") return announces === undefined ? lane === "urgent" : !announces;
+  return outsider && lane === "routine" ? !announces : undefined;
+}
+
+/** `asks` is the result of `asksOf`. */
+export function destinationOf(chat: string, asks?: boolean, lane: Lane = "routine"): Destination {
   const address = parseAddress(chat);
-  return address.kind === "team" ? { team: address.name, as_page: asks || undefined } : { to: formatAddress(address) };
+  if (address.kind !== "team") return { to: formatAddress(address) };
+  if (lane === "urgent" && asks === false) return { team: address.name, announce: true };
+  return asks && lane === "routine" ? { team: address.name, as_page: true } : { team: address.name };
 }
 
 /** The line above a conversation's text field, unless the header says it all. */
-export function audienceOf(peer: Peer, lane: Lane, asks = false): Phrase | undefined {
+export function audienceOf(peer: Peer, lane: Lane, asks?: boolean): Phrase | undefined {
+  if (lane === "urgent" && asks === false) return ["Urgent announcement to ", peerName(peer), ""];
   if (lane === "routine" && !isRole(peer.chat) && !asks) return undefined;
   return [`New ${{ routine: "page", urgent: "urgent page", stat: "STAT" }[lane]} to `, peerName(peer), ""];
 }

@@ -239,6 +239,8 @@ export interface Message {
   to_be_answered?: boolean;
   /** A forward of this chat message is a new page that quotes it. */
   forwards_as_page?: boolean;
+  /** It is urgent, to a group, and no page. */
+  announcement?: boolean;
   correctable?: boolean;
   /** Of a corrected page: the headings before `text`, oldest first. */
   headings?: Heading[];
@@ -401,6 +403,7 @@ export interface Requests {
       to?: string;
       team?: string;
       as_page?: true;
+      announce?: true;
       text: string;
       lane?: Lane;
       photo?: string;

@@ -20,6 +20,19 @@ test("a routine message to a team is a page only if it asks", () => {
   assert.deepEqual([line({ chat: "#icu" }, "routine"), line({ chat: "#icu" }, "routine", true)], [undefined, "New page to #icu"]);
 });
 
+test("a group's routine message announces and its urgent one asks, unless the user chooses otherwise", () => {
+  const team = "group-23456789bcdfgh";
+  const sent = (lane, announces) => app.destinationOf(`#${team}`, app.asksOf(`#${team}`, { lane, announces }, false), lane);
+  assert.deepEqual([sent("routine"), sent("routine", false)], [{ team }, { team, as_page: true }]);
+  assert.deepEqual([sent("urgent"), sent("urgent", true)], [{ team }, { team, announce: true }]);
+  assert.equal(line({ chat: `#${team}` }, "urgent", false), "Urgent announcement to Group");
+});
+
+test("a STAT, and an urgent message to a team, are pages whatever was chosen before", () => {
+  assert.equal(app.asksOf("#group-23456789bcdfgh", { lane: "stat", announces: true }, false), undefined);
+  assert.equal(app.asksOf("#icu", { lane: "urgent", announces: true }, true), undefined);
+});
+
 test("a draft of 0.4.0 keeps its text, priority and photo, and loses what that release guessed", () => {
   const old = { text: "Yes", lane: "urgent", subject: { until: 9, pagers: [], answers: 7 }, teamOnly: false, quote: 7 };
   assert.deepEqual(app.restored(old, "jpeg"), draft({ text: "Yes", lane: "urgent", pictures: ["jpeg"] }));
