@@ -232,6 +232,9 @@ struct wp_page_act wp_act_decode(const struct wp_page_status *status, const Wp__
     if (act->target[0]) {
         decoded.target = act->target;
     }
+    if (decoded.manner == WP_MANNER_CORRECTION && (!wp_page_has_level_7(status) || status->from_system)) {
+        decoded.manner = WP_MANNER_NORMAL; /* The page's heading cannot change. */
+    }
     if (!wp_page_has_level_7(status)) {
         return decoded;
     }

@@ -2,7 +2,8 @@
  * sets off, and Ana corrects that to bed 14. Marta now owes an opening of the correction, and Ana is told to
  * call if none comes in time. Ben, who was only asked, owes nothing: he reads the new heading when he looks.
  *
- * 1. Takers owe the opening, and so do those who have answered or are asked again. Each opens it for herself.
+ * 1. Takers owe the opening, and so do those who have answered, or are asked again after an answer. Each
+ * opens it for herself.
  * 2. So does somebody whose Take, Done or text under the old heading arrives after the correction.
  * 3. The correction is seen while nobody owes that. Only then does it have no deadline.
  * 4. A later correction takes over the deadline of an unseen one. */
@@ -57,10 +58,12 @@ enum wp_correction_ring wp_correction_ring_get(const struct wp_page_status *stat
     if (part->owes_correction) {
         return WP_CORRECTION_URGENT;
     }
-    if (wp_part_is_open(part)) {
-        if (part->has_gone && (status->lane == WP__LANE__ROUTINE || wp_part_has_stand_in(status, part))) {
-            return WP_CORRECTION_SILENT;
-        }
+    if (wp_part_is_open(part) && part->has_gone &&
+        (status->lane == WP__LANE__ROUTINE || wp_part_has_stand_in(status, part))) {
+        return WP_CORRECTION_SILENT;
+    }
+    /* A colleague who has thanked for an order may be carrying it out. */
+    if (wp_part_is_open(part) || (part->state == WP_PART_DONE && !part->has_gone)) {
         return WP_CORRECTION_IF_SHOWN;
     }
     if (wp_part_has_written(status, part, true)) {
@@ -83,11 +86,8 @@ static void opening_require(
     if (!correction->is_seen) {
         return;
     }
-    correction->is_seen = correction->is_late = false;
-    correction->due_ms = 0;
-    if (act->deadline_s > 0) {
-        correction->due_ms = act->time_ms + act->deadline_s * UINT64_C(1000);
-    }
+    correction->is_seen = false;
+    wp_text_deadline_set(correction, act);
 }
 
 void wp_correction_begin(struct wp_page_status *status, const struct wp_page_act *act)
@@ -104,10 +104,11 @@ void wp_correction_begin(struct wp_page_status *status, const struct wp_page_act
             earlier->is_seen = true;
         }
     }
+    bool was_worked_on = status->has_answer || status->was_taken;
     status->has_answer = false;
     for (uint32_t i = 0; i < status->part_count; i++) {
         struct wp_page_part *part = &status->parts[i];
-        if (part->state == WP_PART_TAKEN || part->turn == status->number ||
+        if (part->state == WP_PART_TAKEN || (was_worked_on && part->turn == status->number) ||
             wp_part_has_written(status, part, true)) {
             opening_require(status, part, act);
         }

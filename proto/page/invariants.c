@@ -45,7 +45,8 @@ static bool work_has_owner(const struct wp_page_status *status)
     return !was_asked || !wp_side_owes(status, WP_SIDE_ANSWERER);
 }
 
-/* Only a forged status makes the sender an answerer, whom the rules would refuse to ask. */
+/* A forged status can make the sender an answerer. The rules never ask her, and reopen her part as an
+ * asker's. */
 static bool is_sender_answerer(const struct wp_page_status *status)
 {
     for (uint32_t i = 0; i < status->part_count; i++) {
@@ -72,7 +73,7 @@ struct wp_page_invariants wp_page_invariants_note(
     struct wp_page_invariants before = {.seen = seen_texts(status, act),
         .forwards_are_asked = forwards_are_asked(status),
         .work_has_owner = work_has_owner(status)};
-    if (before.forwards_are_asked && is_repeat(part, act)) {
+    if (before.forwards_are_asked && is_repeat(part, act) && !is_sender_answerer(status)) {
         before.is_repeat = true;
         before.repeat_state = part->state;
     }

@@ -10,6 +10,7 @@
 #include <sys/param.h>
 
 #include "base/assert.h"
+#include "proto/page/correction.h"
 #include "proto/page/query.h"
 
 /* Whether the other side has written something after the status `since` that the person had not opened, and
@@ -120,6 +121,9 @@ enum wp_void_reason wp_act_void_reason(
         if (!wp_part_is_shared(status, part)) {
             return WP_VOID_OWN_WORK;
         }
+        if (act->is_outdated) {
+            return WP_VOID_CORRECTED;
+        }
         return void_if(has_crossed_text(status, part, act, 0), WP_VOID_UNREAD_TEXT);
     default:
         return WP_VOID_NONE;
@@ -137,10 +141,12 @@ static uint8_t unknown_text_find(
             strcmp(text->writer, person) == 0) {
             continue;
         }
-        if (known >> i & 1) {
+        if (!(known >> i & 1)) {
+            return (uint8_t)(i + 1);
+        }
+        if (text->manner != WP_MANNER_CORRECTION) { /* A row shows the heading apart from the latest text. */
             return 0;
         }
-        return (uint8_t)(i + 1);
     }
     return 0;
 }
@@ -148,16 +154,26 @@ static uint8_t unknown_text_find(
 void wp_act_crossing_find(
     const struct wp_page_status *status, struct wp_page_act *act, uint64_t shown, uint32_t basis)
 {
-    if (!wp_manner_asks(act->manner) || act->manner == WP_MANNER_CORRECTION) {
+    const struct wp_page_part *part = actor_find(status, act->person);
+    const struct wp_page_text *heading = wp_correction_newest(status);
+    bool is_bare_take = act->kind == WP_ACT_TAKE && act->manner == WP_MANNER_NO_TEXT;
+    if (!is_bare_take && (!wp_manner_asks(act->manner) || act->manner == WP_MANNER_CORRECTION)) {
         return;
     }
-    const struct wp_page_part *part = actor_find(status, act->person);
     uint64_t known = act->seen | shown;
+    for (uint32_t i = 0; i < status->text_count; i++) {
+        const struct wp_page_text *text = &status->texts[i];
+        bool is_known = is_bare_take && text->number <= basis;
+        if (text->manner == WP_MANNER_CORRECTION) {
+            is_known = text != heading || !act->is_outdated;
+        }
+        known |= (uint64_t)is_known << i;
+    }
     if (part != wp_part_of_team(status)) {
         known |= part->seen;
     }
     act->crossed = unknown_text_find(status, wp_side_other(part->side), act->person, known);
-    if (part->side != WP_SIDE_ANSWERER) {
+    if (part->side != WP_SIDE_ANSWERER || is_bare_take) {
         return;
     }
     /* Two members who answer at once may give two different orders, whether or not either taps Take. */

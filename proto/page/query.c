@@ -131,20 +131,21 @@ const struct wp_page_text *wp_text_unseen(const struct wp_page_status *status, e
     return NULL;
 }
 
-/* Whether the text is an answerer's, and was written before its writer saw an asker's. */
-static bool has_crossed_question(const struct wp_page_status *status, const struct wp_page_text *text)
+/* Whether the text is an answerer's, and was written before its writer saw an asker's text or the heading. */
+static bool is_stale_answer(const struct wp_page_status *status, const struct wp_page_text *text)
 {
-    return text->crossed != 0 && text->side == WP_SIDE_ANSWERER &&
-           status->texts[text->crossed - 1].side == WP_SIDE_ASKER &&
-           !status->texts[text->crossed - 1].is_recalled;
+    if (text->side != WP_SIDE_ANSWERER || text->crossed == 0) {
+        return text->side == WP_SIDE_ANSWERER && text->is_outdated;
+    }
+    const struct wp_page_text *crossed = &status->texts[text->crossed - 1];
+    return text->is_outdated || (crossed->side == WP_SIDE_ASKER && !crossed->is_recalled);
 }
 
 const struct wp_page_text *wp_text_last(const struct wp_page_status *status)
 {
     for (uint32_t i = status->text_count; i-- > 0;) {
         const struct wp_page_text *text = &status->texts[i];
-        if (wp_manner_asks(text->manner) && !text->is_recalled && !text->is_outdated &&
-            !has_crossed_question(status, text)) {
+        if (wp_manner_asks(text->manner) && !text->is_recalled && !is_stale_answer(status, text)) {
             return text;
         }
     }
@@ -357,8 +358,7 @@ bool wp_page_status_is_pressed(const struct wp_page_status *status)
 {
     for (uint32_t i = status->text_count; i-- > 0 && status->texts[i].number > status->finished_at;) {
         const struct wp_page_text *text = &status->texts[i];
-        if (text->is_recalled || (text->is_answer && text->is_outdated) ||
-            has_crossed_question(status, text)) {
+        if (text->is_recalled || is_stale_answer(status, text)) {
             continue;
         }
         if (text->is_answer || (text->side == WP_SIDE_ASKER && text->manner == WP_MANNER_URGENT)) {

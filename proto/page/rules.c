@@ -490,11 +490,14 @@ static void writer_rejoin(const struct change *change)
     }
 }
 
-/* Ends the deadlines of the askers' Urgent texts that have their bit in `answered`. */
-static void questions_answer(struct wp_page_status *status, uint64_t answered)
+/* An answer or a Take ends the deadlines of the askers' Urgent texts: if it has crossed a text, only of those
+ * that its person has opened. */
+static void questions_answer(const struct change *change)
 {
-    for (uint32_t i = 0; i < status->text_count; i++) {
-        status->texts[i].awaits_answer = status->texts[i].awaits_answer && !(answered >> i & 1);
+    for (uint32_t i = 0; i < change->status->text_count; i++) {
+        if (change->act->crossed == 0 || change->actor->seen >> i & 1) {
+            change->status->texts[i].awaits_answer = false;
+        }
     }
 }
 
@@ -504,7 +507,7 @@ static void answer_note(const struct change *change, struct wp_page_text *text)
     text->is_answer = change->actor->state <= WP_PART_DONE;
     status->has_answer = status->has_answer || wp_text_answers(text);
     if (wp_text_answers(text)) {
-        questions_answer(status, text->crossed != 0 ? change->actor->seen : UINT64_MAX);
+        questions_answer(change);
     }
     page_resume(status);
     askers_reopen(change);
@@ -568,7 +571,7 @@ static void text_add(const struct change *change)
         part->owes_thanks = part->owes_thanks || (part->side == WP_SIDE_ASKER && writer->side != part->side);
     }
     if (act->manner == WP_MANNER_URGENT && act->deadline_s > 0) {
-        text->due_ms = act->time_ms + act->deadline_s * UINT64_C(1000);
+        wp_text_deadline_set(text, act);
         text->awaits_answer = writer->side == WP_SIDE_ASKER && wp_page_has_level_7(status);
     }
 }
@@ -581,7 +584,7 @@ static void part_take(const struct change *change)
     taker->has_taken = true;
     if (taker->side == WP_SIDE_ANSWERER) {
         status->was_taken = true;
-        questions_answer(status, UINT64_MAX);
+        questions_answer(change);
         page_resume(status);
     }
 }
@@ -636,7 +639,7 @@ static void decline_apply(const struct change *change)
     }
     if (!wp_side_is_open(status, WP_SIDE_ANSWERER)) {
         status->has_answer = false;
-        questions_answer(status, UINT64_MAX); /* The askers are told to ask somebody else. */
+        questions_answer(change); /* The askers are told to ask somebody else. */
     }
 }
 
@@ -886,11 +889,36 @@ static void recall_await(const struct change *change, uint32_t index)
     for (struct wp_page_part *part = status->parts; part < parts_end(status); part++) {
         part->seen &= ~(UINT64_C(1) << index);
     }
-    text->is_seen = text->is_late = false;
-    text->due_ms = 0;
-    if (change->act->deadline_s > 0) {
-        text->due_ms = change->act->time_ms + change->act->deadline_s * UINT64_C(1000);
+    text->is_seen = false;
+    wp_text_deadline_set(text, change->act);
+}
+
+/* The Urgent text that a recalled answer has followed needs an answer again, unless a Take has followed too.
+ */
+static void question_restore(const struct change *change, uint32_t index)
+{
+    struct wp_page_status *status = change->status;
+    struct wp_page_text *question = NULL;
+    for (uint32_t i = 0; i < status->text_count; i++) {
+        struct wp_page_text *text = &status->texts[i];
+        if (wp_text_answers(text)) {
+            question = NULL;
+        } else if (i < index && text->side == WP_SIDE_ASKER && text->manner == WP_MANNER_URGENT &&
+                   !text->is_recalled) {
+            question = text;
+        }
     }
+    if (!question || wp_text_is_pending(question) || !wp_side_is_open(status, WP_SIDE_ANSWERER)) {
+        return;
+    }
+    for (const struct wp_page_part *part = status->parts; part < parts_end(status); part++) {
+        bool has_taken = part->state == WP_PART_TAKEN || (part->state == WP_PART_DONE && part->has_taken);
+        if (part->side == WP_SIDE_ANSWERER && has_taken && part->time_ms >= question->time_ms) {
+            return;
+        }
+    }
+    wp_text_deadline_set(question, change->act);
+    question->awaits_answer = question->due_ms != 0;
 }
 
 /* A recalled answer that an asker has opened may be an order that is being carried out. The page therefore
@@ -963,6 +991,9 @@ static void recall_apply(const struct change *change)
         finish_undo(change, text);
         answer_undo(status);
         askers_warn(change, index);
+    }
+    if (text->is_answer && wp_page_has_level_7(status) && text->number >= status->finished_at) {
+        question_restore(change, index);
     }
     joining_undo(change, text);
     struct wp_page_part *asked_again = wp_part_find(status, change->act->target);

@@ -89,7 +89,7 @@ struct wp_page_act {
     bool is_hand_over; /* The forward is part of a change of shift. */
     bool is_last;      /* With this DECLINE or HIDE, no member of the addressed team is left to answer. */
     bool is_desk;      /* This ASK is a STAT's turn at the fallback or the last resort. */
-    /* These three are as in wp_page_text. An act without a text can be outdated too. */
+    /* These three are as in wp_page_text. An act without a text can be outdated, and a Take can cross. */
     bool is_outdated, lost_race;
     uint8_t crossed;
     const char *person;
@@ -181,7 +181,7 @@ enum wp_void_reason {
     WP_VOID_NONE,
     WP_VOID_PART_ENDED,  /* Somebody else has taken over or ended the person's part since. */
     WP_VOID_UNREAD_TEXT, /* The other side has written something that the person had not opened. */
-    WP_VOID_CORRECTED,   /* The person has finished a heading that has been corrected. */
+    WP_VOID_CORRECTED,   /* The person has finished or hidden a heading that has been corrected. */
     WP_VOID_NOT_ASKED,   /* A Can't of somebody who is no longer asked. */
     WP_VOID_NOT_ASKER,   /* A Thanks of somebody who does not wait for the answer. */
     WP_VOID_BAD_TARGET,  /* The reader of a forward cannot have that part. */
@@ -194,10 +194,21 @@ static inline bool wp_page_has_level_7(const struct wp_page_status *status)
     return status->level >= 7;
 }
 
+/* For the rules: the text is due after the act's deadline, if the act has one. */
+static inline void wp_text_deadline_set(struct wp_page_text *text, const struct wp_page_act *act)
+{
+    text->is_late = false;
+    text->due_ms = 0;
+    if (act->deadline_s > 0) {
+        text->due_ms = act->time_ms + act->deadline_s * UINT64_C(1000);
+    }
+}
+
 /* Gives the sender and an addressed team their parts. The caller has set `sender`, `address`, `lane`,
  * `level`, `from_system`, `climbs` and the arrays. `deadline_s` is the policy for urgent pages, or 0. */
 void wp_page_status_begin(struct wp_page_status *status, uint64_t time_ms, uint32_t deadline_s);
-/* Sets `crossed` and `lost_race`. `shown` has a bit for each text that the person's device has displayed. */
+/* Sets `crossed` and `lost_race`, after `is_outdated`. `shown` has a bit for each text that the person's
+ * device has displayed. */
 void wp_act_crossing_find(
     const struct wp_page_status *status, struct wp_page_act *act, uint64_t shown, uint32_t basis);
 /* Whether a person's act still applies. `basis` is the number of the status that the person had. */

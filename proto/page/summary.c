@@ -154,7 +154,8 @@ static void headline_choose(const struct wp_page_status *status, struct wp_page_
         asked = NULL; /* Whoever has opened a system's page waits for no other reader. */
     }
     if (asked && last && last->is_answer && !wp_side_owes(status, WP_SIDE_ANSWERER)) {
-        headline_set(summary, WP_HEADLINE_ANSWERED, wp_part_find(status, last->writer));
+        summary->headline = WP_HEADLINE_ANSWERED;
+        summary->about = last->writer;
     } else if (pending) {
         forward_describe(status, pending, summary);
     } else if (taker) {

@@ -1,8 +1,10 @@
 /* Fuzz target for proto/page. The input is a PageStatus. A status comes from the
  * network, so every summary must be safe on any status that decodes. The signed acts in the status are then
- * judged and applied without their signatures, and each result must decode again. */
+ * judged and applied without their signatures, and every other text is recalled. No invariant may fail, and
+ * each result must decode again. */
 #include "base/assert.h"
 #include "base/error.h"
+#include "proto/page/correction.h"
 #include "proto/page/summary.h"
 #include "tests/support/page_home.h"
 
@@ -21,6 +23,7 @@ static void status_check(const struct wp_page_status *status)
     for (uint32_t i = 0; i < status->part_count; i++) {
         WP_ASSERT(wp_page_summary_get(status, status->parts[i].name).part);
         (void)wp_text_rings(status, status->parts[i].name);
+        (void)wp_correction_ring_get(status, status->parts[i].name);
     }
     (void)wp_page_status_follows_role(status);
     wp_page_status_encode(status, id, &encoded);
@@ -37,7 +40,9 @@ static void act_play(struct page_home *home, const Wp__SignedAct *signed_act, st
     }
     const Wp__Act *act = (const Wp__Act *)message;
     if (wp_act_is_valid(act)) {
-        (void)page_home_act(home, wp_act_decode(&home->buffer.status, act), act->basis);
+        struct wp_page_act decoded = wp_act_decode(&home->buffer.status, act);
+        decoded.is_last = act->cluster_id & 1;
+        (void)page_home_act(home, decoded, act->basis);
         status_check(&home->buffer.status);
     }
 }
@@ -53,6 +58,9 @@ static void status_play(const Wp__PageStatus *message, struct wp_arena *arena)
     status_check(&home.buffer.status);
     for (size_t i = 0; i < message->n_acts; i++) {
         act_play(&home, message->acts[i], arena);
+    }
+    for (uint32_t i = 0; i < home.buffer.status.text_count; i += 2) {
+        page_home_apply(&home, (struct wp_page_act){WP_ACT_RECALL, .tag = home.buffer.texts[i].tag});
     }
     for (uint32_t count = 0; page_home_deadline_pass(&home, UINT64_MAX); count++) {
         WP_ASSERT(count < DEADLINES_MAX);

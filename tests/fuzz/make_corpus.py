@@ -285,6 +285,9 @@ PAGE_STATUSES = {
     "most-parts": ASKED + b"".join(page_part(f"u{i}", 2, 1) for i in range(61)) + page_act("cem", 6, 2, "dee")
     + page_act("cem", 2) + page_act("dee", 2),
     "too-many-texts": ASKED + PAGE_TEXT * 65,
+    "corrected": ASKED + vint(32, 7) + page_act("ben", 2, 1) + page_act("anna", 1, 5) + page_act("ben", 4, 1) + page_act("cem", 4),
+    "spare-part": ASKED + vint(32, 7) + b"".join(page_part(f"u{i}", 2, 1) for i in range(62)) + page_act("u0", 1, 1)
+    + page_act("cem", 2) + page_act("dee", 1, 1),
 }
 
 if __name__ == "__main__":

@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "proto/address.h"
+#include "proto/page/correction.h"
 #include "proto/page/query.h"
 
 #define START_MS UINT64_C(1000000)
@@ -16,6 +17,7 @@ void page_home_begin(struct page_home *home, const struct wp_page_status *page, 
     status->lane = page->lane;
     status->from_system = page->from_system;
     status->climbs = page->climbs;
+    status->level = page->level;
     home->holder = NULL;
     home->now_ms = START_MS;
     wp_page_status_begin(status, home->now_ms, PAGE_HOME_URGENT_S);
@@ -39,6 +41,9 @@ void page_home_copy(struct page_home *to, const struct page_home *from)
 void page_home_apply(struct page_home *home, struct wp_page_act act)
 {
     act.time_ms = home->now_ms;
+    if (act.kind == WP_ACT_RECALL) {
+        act.deadline_s = PAGE_HOME_URGENT_S;
+    }
     wp_page_status_apply(&home->buffer.status, &act);
 }
 
@@ -57,6 +62,17 @@ enum wp_act_verdict page_home_act(struct page_home *home, struct wp_page_act act
         page_home_apply(home, wp_act_void(act));
     }
     return verdict;
+}
+
+struct wp_page_act page_home_act_place(const struct page_home *home, struct wp_page_act act, uint32_t basis)
+{
+    const struct wp_page_status *status = &home->buffer.status;
+    const struct wp_page_text *heading = wp_correction_newest(status);
+    if (wp_page_has_level_7(status)) {
+        act.is_outdated = heading && heading->number > basis && act.manner != WP_MANNER_CORRECTION;
+        wp_act_crossing_find(status, &act, 0, basis);
+    }
+    return act;
 }
 
 void page_home_role_pass(struct page_home *home, const char *holder)

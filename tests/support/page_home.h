@@ -21,6 +21,8 @@ void page_home_copy(struct page_home *to, const struct page_home *from);
 void page_home_apply(struct page_home *home, struct wp_page_act act);
 /* Judges a person's act, and applies what is left of it. A text's tag is its index plus one. */
 enum wp_act_verdict page_home_act(struct page_home *home, struct wp_page_act act, uint32_t basis);
+/* Marks what the act has crossed, for a person who has seen the heading of the status `basis`. */
+struct wp_page_act page_home_act_place(const struct page_home *home, struct wp_page_act act, uint32_t basis);
 /* The role passes to `holder`. */
 void page_home_role_pass(struct page_home *home, const char *holder);
 /* Applies the next deadline. Returns false if there is none up to `until_ms`. */

@@ -49,7 +49,8 @@ uint64_t page_status_hash(const struct wp_page_status *status)
     }
     const uint64_t page[] = {status->due_ms, status->changed_ms, rank(used, status->finished_at),
         status->lane, status->from_system, status->climbs, status->is_touched, status->was_taken,
-        status->has_answer, status->is_overdue, status->is_ended, status->was_ended, status->is_homeless};
+        status->has_answer, status->is_overdue, status->is_ended, status->was_ended, status->is_homeless,
+        status->level};
     uint64_t hash = hash_all(0, page, sizeof page);
     for (uint32_t i = 0; i < status->part_count; i++) {
         const struct wp_page_part *part = &status->parts[i];
@@ -57,14 +58,15 @@ uint64_t page_status_hash(const struct wp_page_status *status)
             rank(used, part->ended_at), rank(used, part->relieved_by), part->alerts, part->side, part->state,
             part->prior_state, part->passing, part->is_hand_over, part->is_late, part->is_holder,
             part->is_hidden, part->has_opened, part->has_taken, part->has_gone, part->owes_thanks,
-            part->asks_too, part->is_desk};
+            part->asks_too, part->is_desk, part->owes_correction};
         hash = hash_name(hash_name(hash_all(hash, values, sizeof values), part->name), part->forwarder);
     }
     for (uint32_t i = 0; i < status->text_count; i++) {
         const struct wp_page_text *text = &status->texts[i];
         const uint64_t values[] = {text->time_ms, text->due_ms, text->tag, rank(used, text->number),
-            text->side, text->manner, text->is_answer, text->is_seen, text->is_late, text->is_recalled};
-        hash = hash_name(hash_all(hash, values, sizeof values), text->writer);
+            text->side, text->manner, text->is_answer, text->is_seen, text->is_late, text->is_recalled,
+            text->crossed, text->lost_race, text->is_outdated, text->awaits_answer};
+        hash = hash_name(hash_name(hash_all(hash, values, sizeof values), text->writer), text->reader);
     }
     return hash;
 }

@@ -14,7 +14,17 @@
 #define DEPTH_MAX 7U
 #define VISITED_BITS 24U /* A state that is evicted is only explored again. */
 
-enum offer { ALWAYS, IF_TAKE, IF_DECLINE, IF_FINISH, IF_THANK, IF_HIDE, IF_ASKER, IF_ASKER_GONE };
+enum offer {
+    ALWAYS,
+    IF_TAKE,
+    IF_DECLINE,
+    IF_FINISH,
+    IF_THANK,
+    IF_HIDE,
+    IF_ASKER,
+    IF_ASKER_GONE,
+    IF_CORRECTABLE
+};
 
 /* What a screen offers. An act that `may_cross` is also tried from a phone that has had no status or text. */
 static const struct move {
@@ -33,6 +43,7 @@ static const struct move {
     {"finishes-with-text", IF_FINISH, false, {WP_ACT_DONE, .manner = WP_MANNER_NORMAL}},
     {"thanks", IF_THANK, true, {WP_ACT_THANK, .manner = WP_MANNER_QUIET}},
     {"hides", IF_HIDE, true, {.kind = WP_ACT_HIDE}},
+    {"corrects", IF_CORRECTABLE, false, {WP_ACT_WRITE, .manner = WP_MANNER_CORRECTION}},
     {"forwards", ALWAYS, false, {WP_ACT_FORWARD, .manner = WP_MANNER_QUIET}},
     {"hands-over", ALWAYS, false, {WP_ACT_FORWARD, .manner = WP_MANNER_QUIET, .is_hand_over = true}},
     {"adds", IF_ASKER, false, {WP_ACT_FORWARD, .manner = WP_MANNER_QUIET, .passing = WP_PASS_ADD}},
@@ -60,8 +71,8 @@ static void breach_check(const char *breach, unsigned depth)
     if (!breach) {
         return;
     }
-    printf("BREACH: %s\nscenario %u: %s %s %s\n", breach, scenario, page->sender, lanes[page->lane],
-        page->address);
+    printf("BREACH: %s\nscenario %u: %s %s %s, level %u\n", breach, scenario, page->sender, lanes[page->lane],
+        page->address, page->level);
     for (const struct level *level = levels; level < levels + depth; level++) {
         printf("    %s %s %s%s\n", level->person, level->verb, level->target, level->remark);
     }
@@ -85,7 +96,8 @@ static void step_end(unsigned depth, const struct wp_page_act *act)
     explore(depth + 1);
 }
 
-static bool is_offered(const struct wp_page_summary *summary, enum offer offer)
+static bool is_offered(
+    const struct wp_page_status *status, const struct wp_page_summary *summary, enum offer offer)
 {
     const bool offers[] = {[ALWAYS] = true,
         [IF_TAKE] = summary->can_take,
@@ -94,7 +106,8 @@ static bool is_offered(const struct wp_page_summary *summary, enum offer offer)
         [IF_THANK] = summary->can_thank,
         [IF_HIDE] = summary->can_hide,
         [IF_ASKER] = summary->part->side == WP_SIDE_ASKER,
-        [IF_ASKER_GONE] = summary->part->alerts & WP_PAGE_ALERT_GONE};
+        [IF_ASKER_GONE] = summary->part->alerts & WP_PAGE_ALERT_GONE,
+        [IF_CORRECTABLE] = wp_page_has_level_7(status) && strcmp(summary->part->name, status->sender) == 0};
     return offers[offer];
 }
 
@@ -103,7 +116,8 @@ static bool is_last_member(const struct wp_page_status *status, const char *pers
 {
     for (size_t i = 1; i < PEOPLE; i++) {
         const struct wp_page_part *part = wp_part_of(status, people[i]);
-        if (people[i] != person && (!part || part->state != WP_PART_DECLINED)) {
+        bool has_hidden = part && part->is_hidden && wp_page_has_level_7(status);
+        if (people[i] != person && !has_hidden && (!part || part->state != WP_PART_DECLINED)) {
             return false;
         }
     }
@@ -137,7 +151,9 @@ static void act_try(unsigned depth, const char *verb, struct wp_page_act act, bo
         basis = status->number;
         act.seen = (UINT64_C(1) << status->text_count) - 1;
     }
-    act.is_last = act.kind == WP_ACT_DECLINE && is_last_member(status, act.person);
+    bool may_be_last = act.kind == WP_ACT_DECLINE || (act.kind == WP_ACT_HIDE && wp_page_has_level_7(status));
+    act.is_last = may_be_last && is_last_member(status, act.person);
+    act = page_home_act_place(next, act, basis);
     if (page_home_act(next, act, basis) == WP_ACT_OVERTAKEN) {
         if (!is_crossing && act.kind != WP_ACT_FORWARD) {
             breach_check("an act that the screen offers is overtaken", depth + 1);
@@ -149,14 +165,15 @@ static void act_try(unsigned depth, const char *verb, struct wp_page_act act, bo
 
 static void person_moves_try(unsigned depth, const char *person)
 {
-    const struct wp_page_summary summary = wp_page_summary_get(&levels[depth].home.buffer.status, person);
+    const struct wp_page_status *status = &levels[depth].home.buffer.status;
+    const struct wp_page_summary summary = wp_page_summary_get(status, person);
     for (const struct move *move = moves; move < moves + COUNT(moves); move++) {
         struct wp_page_act act = move->act;
         act.person = person;
         if (move->may_cross) {
             act_try(depth, move->verb, act, true);
         }
-        if (!is_offered(&summary, move->offer)) {
+        if (!is_offered(status, &summary, move->offer)) {
             continue;
         }
         if (act.kind != WP_ACT_FORWARD) {
@@ -254,16 +271,18 @@ static void explore(unsigned depth)
     }
 }
 
-static void scenario_run(const struct wp_page_status *page, long chosen)
+static void scenario_run(struct wp_page_status *page, long chosen)
 {
     const char *first = people[1];
     if (page->address[0] == '#') {
         first = NULL;
     }
-    scenario++;
-    if (chosen == 0 || chosen == scenario) {
-        page_home_begin(&levels[0].home, page, first);
-        explore(0);
+    for (page->level = 6; page->level <= 7; page->level++) {
+        scenario++;
+        if (chosen == 0 || chosen == scenario) {
+            page_home_begin(&levels[0].home, page, first);
+            explore(0);
+        }
     }
 }
 

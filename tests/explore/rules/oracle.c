@@ -9,6 +9,12 @@
  *
  * - A text rings everybody else with an open part. A quiet text changes no part and rings nobody.
  * - An Urgent text that is not seen in time alerts its side.
+ * - From level 7, an asker's Urgent text keeps its deadline through a glance.
+ *
+ * Corrections:
+ *
+ * - A correction asks anew, and leaves the page its takers and its deadlines.
+ * - It rings each taker, who has to open it. Until then no asker reads that the page is taken or done.
  *
  * Time:
  *
@@ -25,6 +31,7 @@
 
 #include <string.h>
 
+#include "proto/page/correction.h"
 #include "proto/page/summary.h"
 #include "tests/explore/rules/hash.h"
 
@@ -126,6 +133,24 @@ static const char *text_check(
     return NULL;
 }
 
+static const char *heading_check(const struct wp_page_status *status)
+{
+    const struct wp_page_text *heading = wp_correction_newest(status);
+    for (uint32_t i = 0; i < status->part_count; i++) {
+        if (!status->parts[i].owes_correction) {
+            continue;
+        }
+        if (heading->is_seen || heading->due_ms == 0) {
+            return "a correction that is owed has no deadline";
+        }
+        const struct wp_page_summary summary = wp_page_summary_get(status, status->sender);
+        if (summary.part->side == WP_SIDE_ASKER && summary.headline < WP_HEADLINE_CORRECTION) {
+            return "the headline hides that a correction is not seen";
+        }
+    }
+    return NULL;
+}
+
 static const char *time_check(const struct page_home *home)
 {
     static struct page_home later;
@@ -180,6 +205,9 @@ const char *oracle_state_check(const struct page_home *home)
     const char *breach = work_check(status, views);
     for (uint32_t i = 0; !breach && i < status->text_count; i++) {
         breach = text_check(home, &status->texts[i], views);
+    }
+    if (!breach) {
+        breach = heading_check(status);
     }
     if (!breach) {
         breach = time_check(home);
@@ -270,6 +298,31 @@ static const char *ring_check(const struct wp_page_act *act, const struct wp_pag
     return NULL;
 }
 
+static const char *correction_check(const struct wp_page_status *before, const struct wp_page_status *after)
+{
+    for (uint32_t i = 0; i < before->text_count; i++) {
+        const struct wp_page_text *was = &before->texts[i], *is = &after->texts[i];
+        if (was->side == WP_SIDE_ASKER && was->manner == WP_MANNER_URGENT && was->awaits_answer &&
+            (!is->awaits_answer || is->due_ms != was->due_ms)) {
+            return "a correction ends the deadline of a text";
+        }
+    }
+    for (uint32_t i = 0; i < before->part_count; i++) {
+        const struct wp_page_part *was = &before->parts[i], *is = &after->parts[i];
+        if (was->state == WP_PART_TAKEN && is->state != WP_PART_TAKEN) {
+            return "a correction takes the page from somebody";
+        }
+        if (was->side == WP_SIDE_ANSWERER && was->state == WP_PART_TAKEN &&
+            wp_correction_ring_get(after, was->name) < WP_CORRECTION_URGENT) {
+            return "a correction does not ring a taker";
+        }
+    }
+    if (wp_page_summary_get(after, after->sender).is_settled || after->due_ms != before->due_ms) {
+        return "a corrected page counts as answered, or has another deadline";
+    }
+    return NULL;
+}
+
 /* The Take or Can't of a STAT arrives once more. */
 static const char *repeat_check(const struct wp_page_act *act, const struct page_home *home)
 {
@@ -295,9 +348,18 @@ const char *oracle_act_check(
 {
     const struct wp_page_status *before = &before_home->buffer.status, *after = &after_home->buffer.status;
     for (uint32_t i = 0; i < before->text_count; i++) {
-        if (before->texts[i].is_seen && !after->texts[i].is_seen) {
+        const struct wp_page_text *was = &before->texts[i], *is = &after->texts[i];
+        bool may_return = wp_page_has_level_7(before) &&
+                          (was->manner == WP_MANNER_CORRECTION || was->is_recalled != is->is_recalled);
+        if (was->is_seen && !is->is_seen && !may_return) {
             return "a seen text is owed again";
         }
+        if (act->kind == WP_ACT_OPEN && was->awaits_answer && !is->awaits_answer) {
+            return "a glance answers an Urgent text";
+        }
+    }
+    if (act->manner == WP_MANNER_CORRECTION) {
+        return correction_check(before, after);
     }
     if (act->kind == WP_ACT_OPEN && (!before->from_system || before->lane == WP__LANE__STAT) &&
         (!parts_are_kept(before, after, true) || wp_page_status_due_ms(after) < after_home->now_ms)) {

@@ -2,7 +2,8 @@
  *
  * A story begins with "SENDER LANE ADDRESS"; "lab" is a system, and Marta holds every role at first. "urgent"
  * climbs, and "urgent-unclimbing" does not. Each further line is "STEPS > EXPECTATIONS", with semicolons
- * between several of either.
+ * between several of either. A STORY is played at both feature levels, and a line that begins with "6:" or
+ * "7:" only at that one.
  *
  * A step is a row of `person_acts` or a name in cluster_step_play. A person acts with the page open, so has
  * seen every text, unless the step "NAME offline" has frozen their phone; "NAME online" ends that.
@@ -11,6 +12,9 @@
  *
  *     NAME LIST HEADLINE [ABOUT] [unseen] [!ALERT...]   all that the person's row shows
  *     rings NAME... | rings nobody                      for the newest text
+ *     corrects NAME:RING... | corrects nobody           how the newest correction rings
+ *     crossed N | crossed nothing [lost] [outdated]     the newest text; N counts the texts from 1
+ *     NAME also [takers N] [answerer NAME] [gone] [chooses | starts-urgent]   the rest of the row
  *     overtaken | settled | unsettled                   any other act must apply
  *
  * LIST is "needs" (Needs me), "waits" (Waiting for others) or "off".
@@ -20,6 +24,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/page/correction.h"
 #include "proto/page/summary.h"
 #include "tests/support/page_home.h"
 #include "tests/support/test.h"
@@ -47,6 +52,8 @@ static const struct {
     {"cancels", {WP_ACT_DONE, .manner = WP_MANNER_NOTE}},
     {"thanks", {WP_ACT_THANK, .manner = WP_MANNER_QUIET}},
     {"hides", {.kind = WP_ACT_HIDE}},
+    {"hides-last", {WP_ACT_HIDE, .is_last = true}},
+    {"corrects", {WP_ACT_WRITE, .manner = WP_MANNER_CORRECTION}},
     {"forwards", {WP_ACT_FORWARD, .manner = WP_MANNER_QUIET}},
     {"hands-over", {WP_ACT_FORWARD, .manner = WP_MANNER_QUIET, .is_hand_over = true}},
     {"adds", {WP_ACT_FORWARD, .manner = WP_MANNER_QUIET, .passing = WP_PASS_ADD}},
@@ -112,6 +119,7 @@ static void person_act_play(struct play *play, size_t person, struct wp_page_act
     if (target[0]) {
         act.target = people[person_find(target)];
     }
+    act = page_home_act_place(&play->home, act, play->phones[person].basis);
     if (page_home_act(&play->home, act, play->phones[person].basis) != WP_ACT_APPLIES) {
         play->is_overtaken = true;
     }
@@ -231,6 +239,70 @@ static void rings_describe(const struct wp_page_status *status, char line[LINE_S
     }
 }
 
+static void correction_describe(const struct wp_page_status *status, char line[LINE_SIZE])
+{
+    static const char *const rings[] = {"", "if-shown", "if-on-duty", "urgent", "stat"};
+    word_append(line, "corrects");
+    for (size_t i = 0; i < COUNT(people); i++) {
+        enum wp_correction_ring ring = wp_correction_ring_get(status, people[i]);
+        char word[32];
+        (void)snprintf(word, sizeof word, "%s:%s", people[i], rings[ring]);
+        if (ring != WP_CORRECTION_SILENT) {
+            word_append(line, word);
+        }
+    }
+    if (strcmp(line, " corrects") == 0) {
+        word_append(line, "nobody");
+    }
+}
+
+static void number_append(char line[LINE_SIZE], int number)
+{
+    char word[16];
+    (void)snprintf(word, sizeof word, "%d", number);
+    word_append(line, word);
+}
+
+static void crossing_describe(const struct wp_page_text *text, char line[LINE_SIZE])
+{
+    word_append(line, "crossed");
+    if (text->crossed == 0) {
+        word_append(line, "nothing");
+    } else {
+        number_append(line, text->crossed);
+    }
+    if (text->lost_race) {
+        word_append(line, "lost");
+    }
+    if (text->is_outdated) {
+        word_append(line, "outdated");
+    }
+}
+
+static void rest_describe(const struct wp_page_status *status, const char *person, char line[LINE_SIZE])
+{
+    const struct wp_page_summary summary = wp_page_summary_get(status, person);
+    word_append(line, person);
+    word_append(line, "also");
+    if (summary.takers) {
+        word_append(line, "takers");
+        number_append(line, __builtin_popcountll(summary.takers));
+    }
+    if (summary.answerer) {
+        word_append(line, "answerer");
+        word_append(line, summary.answerer);
+    }
+    if (summary.has_gone) {
+        word_append(line, "gone");
+    }
+    if (summary.chooses_manner) {
+        word_append(line, "chooses");
+    }
+    if (summary.manner == WP_MANNER_URGENT) {
+        word_append(line, "starts-urgent");
+    }
+}
+
 static void expectation_check(struct play *play, const char *expected)
 {
     const struct wp_page_status *status = &play->home.buffer.status;
@@ -238,6 +310,12 @@ static void expectation_check(struct play *play, const char *expected)
     assert_int_equal(sscanf(expected, "%31s", subject), 1);
     if (strcmp(subject, "rings") == 0) {
         rings_describe(status, actual);
+    } else if (strcmp(subject, "corrects") == 0) {
+        correction_describe(status, actual);
+    } else if (strcmp(subject, "crossed") == 0) {
+        crossing_describe(&status->texts[status->text_count - 1], actual);
+    } else if (strstr(expected, " also")) {
+        rest_describe(status, people[person_find(subject)], actual);
     } else if (strcmp(subject, "overtaken") == 0) {
         word_append(actual, play->is_overtaken ? "overtaken" : "applied");
         play->is_overtaken = false;
@@ -247,7 +325,7 @@ static void expectation_check(struct play *play, const char *expected)
         row_describe(status, people[person_find(subject)], actual);
     }
     if (strcmp(actual, expected) != 0) {
-        fail_msg("\"%s\": expected%s, but got%s", play->line, expected, actual);
+        fail_msg("level %u, \"%s\": expected%s, but got%s", status->level, play->line, expected, actual);
     }
 }
 
@@ -267,7 +345,7 @@ static void line_play(struct play *play, const char *line)
     }
 }
 
-static void story_play(const char *const *lines, size_t count)
+static void story_play(const char *const *lines, size_t count, uint32_t level)
 {
     struct play play = {0};
     char heading[LINE_SIZE];
@@ -277,6 +355,7 @@ static void story_play(const char *const *lines, size_t count)
     struct wp_page_status page = {.sender = words[0],
         .address = words[2],
         .lane = WP__LANE__ROUTINE,
+        .level = level,
         .from_system = strcmp(words[0], "lab") == 0};
     if (strcmp(words[1], "stat") == 0) {
         page.lane = WP__LANE__STAT;
@@ -289,16 +368,24 @@ static void story_play(const char *const *lines, size_t count)
     }
     page_home_begin(&play.home, &page, first);
     for (size_t i = 1; i < count; i++) {
-        line_play(&play, lines[i]);
+        if (lines[i][1] != ':') {
+            line_play(&play, lines[i]);
+        } else if (strtoul(lines[i], NULL, 10) == level) {
+            line_play(&play, lines[i] + 2);
+        }
     }
 }
 
-#define STORY(name, ...)                                                                                     \
+#define STORY_FROM(first_level, name, ...)                                                                   \
     TEST(name)                                                                                               \
     {                                                                                                        \
         static const char *const lines[] = {__VA_ARGS__};                                                    \
-        story_play(lines, COUNT(lines));                                                                     \
+        for (uint32_t level = first_level; level <= 7; level++) {                                            \
+            story_play(lines, COUNT(lines), level);                                                          \
+        }                                                                                                    \
     }
+#define STORY(...) STORY_FROM(6, __VA_ARGS__)
+#define STORY_7(...) STORY_FROM(7, __VA_ARGS__)
 
 /* clang-format off */
 
@@ -394,7 +481,9 @@ STORY(a_quiet_text_reopens_nothing, "ana routine marta",
 STORY(a_nudge, "ana routine marta", /* Week: 9. */
     "20 minutes; ana urges > rings marta; ana waits waiting marta unseen",
     "5 minutes > ana needs waiting marta unseen !unseen",
-    "marta opens > ana waits waiting marta")
+    "6: marta opens > ana waits waiting marta",
+    "7: marta opens > ana needs waiting marta unseen !unseen",
+    "marta takes > ana waits taken marta")
 
 STORY(an_urgent_text_is_owed_an_answer_whatever_follows_it, "ana routine %medicine",
     "marta writes; ana urges; ana writes; marta opens; 48 hours > marta needs waiting marta; unsettled",
@@ -404,7 +493,8 @@ STORY(only_the_next_nurse_opens_the_worse_pressure, "ana stat marta",
     "marta takes; ana adds cal > rings cal; cal needs taken marta",
     "cal opens; ana urges > rings cal marta",
     "cal opens; 5 minutes > ana needs taken marta unseen !unseen; cal needs taken marta unseen !unseen",
-    "marta opens > ana waits taken marta")
+    "6: marta opens > ana waits taken marta",
+    "marta writes > ana needs taken marta")
 
 STORY(an_urgent_order_after_done, "ana routine marta",
     "marta finishes; marta urges; 5 minutes > marta needs done marta unseen !unseen",
@@ -644,17 +734,22 @@ STORY(a_done_of_its_own_outlasts_a_recall, "ana routine marta",
     "marta writes; marta finishes; marta recalls > marta off done marta")
 
 STORY(a_recalled_order_needs_the_nurse_who_has_thanked_for_it, "ana routine marta",
-    "marta writes; ana thanks; marta recalls > ana needs waiting marta; marta needs waiting marta",
-    "ana opens; marta finishes > ana needs done marta",
+    "marta writes; ana thanks; marta recalls > ana needs waiting marta",
+    "ana opens > marta needs waiting marta",
+    "marta finishes > ana needs done marta",
     "ana thanks > ana off done marta")
 
 STORY(a_recalled_second_order_asks_the_doctor_nothing, "ana routine marta",
     "marta finishes-with-text; marta writes; ana opens; 13 hours > ana off done marta",
-    "marta recalls; 11 hours > ana needs done marta; marta off done marta",
-    "ana thanks > ana off done marta")
+    "marta recalls; 11 hours > ana needs done marta",
+    "6: > marta off done marta",
+    "ana thanks > ana off done marta; marta off done marta")
 
 STORY(a_recall_does_not_undo_never_mind, "ana routine marta",
-    "marta writes; ana finishes; marta recalls > ana needs done; marta off done")
+    "marta writes; ana finishes; marta recalls > ana needs done",
+    "6: > marta off done",
+    "7: > marta waits done unseen",
+    "ana opens > marta off done")
 
 STORY(a_recalled_urgent_text_has_no_deadline, "ana routine marta",
     "marta writes; ana urges; ana recalls; 10 minutes > ana waits answered marta; settled")
@@ -681,5 +776,136 @@ STORY(the_only_answerer_cannot_become_an_asker, "ana routine marta",
 
 STORY(a_remark_on_a_forwarded_result_does_not_take_it_back, "lab routine marta",
     "marta opens; marta forwards ben; marta writes > rings ben; ben needs waiting ben")
+
+/* Corrections. */
+
+STORY_7(a_typo_that_is_corrected_at_once_adds_no_deadline, "ana routine marta",
+    "ana corrects > corrects marta:if-shown; ana waits waiting marta; marta needs waiting marta",
+    "48 hours > ana waits waiting marta",
+    "marta writes > crossed nothing; ana needs answered marta")
+
+STORY_7(a_correction_keeps_the_deadline_of_its_page, "ana urgent marta",
+    "4 minutes; ana corrects; 1 minutes > ana needs overdue marta !overdue")
+
+STORY_7(a_taker_has_to_open_the_correction, "ana urgent marta",
+    "marta takes; ana corrects > corrects marta:urgent; ana waits correction marta unseen",
+    "5 minutes > ana needs correction marta unseen !unseen",
+    "marta opens > ana waits taken marta; marta needs taken marta")
+
+STORY_7(a_second_correction_keeps_the_first_ones_deadline, "ana routine marta",
+    "marta takes; ana corrects; marta offline; 4 minutes; ana corrects; marta opens",
+    "1 minutes > ana needs correction marta unseen !unseen",
+    "marta online; marta opens > ana waits taken marta")
+
+STORY_7(an_unseen_warning_outlasts_the_correction, "ana routine marta",
+    "marta offline; ana urges; 4 minutes; ana corrects; 1 minutes > ana needs waiting marta unseen !unseen")
+
+STORY_7(an_answer_to_the_old_heading_is_no_answer, "ana routine marta",
+    "marta writes; ana opens; ana corrects > corrects marta:urgent; ana waits correction marta unseen",
+    "marta opens; 48 hours > ana waits waiting marta; marta needs waiting marta; unsettled",
+    "marta writes > ana needs answered marta")
+
+STORY_7(an_order_is_written_in_the_lift_while_its_bed_is_corrected, "ana routine marta",
+    "marta offline; ana corrects",
+    "marta finishes-with-text > overtaken; crossed 1 outdated; rings ana; ana needs correction marta unseen",
+    "5 minutes > ana needs correction marta unseen !unseen",
+    "marta online; marta opens; ana opens > ana needs waiting marta; marta needs waiting marta; unsettled")
+
+STORY_7(a_bare_done_of_the_old_heading_finishes_nothing, "ana routine #pharmacy",
+    "ben offline; ana corrects",
+    "ben finishes > overtaken; ana waits correction ben unseen; ben needs waiting #pharmacy")
+
+STORY_7(a_take_of_the_old_heading_stands_and_owes_the_opening, "ana stat marta",
+    "marta offline; ana corrects; marta acknowledges; marta takes > ana waits correction marta unseen; corrects marta:stat",
+    "marta online; marta opens > ana waits taken marta")
+
+STORY_7(a_hide_of_the_old_heading_is_void, "ana routine #pharmacy",
+    "ben offline; ana corrects",
+    "ben hides > overtaken; ben needs waiting #pharmacy")
+
+STORY_7(the_desks_opening_of_a_correction_does_not_count_for_the_doctor, "ana stat marta",
+    "ines is-last-resort; ines takes; marta takes; ana corrects > corrects marta:stat ines:stat",
+    "ines opens > ana waits correction marta unseen",
+    "marta opens > ana waits taken marta")
+
+STORY_7(a_finished_stat_asks_again_as_an_urgent_text, "ana stat marta",
+    "ben covers; marta finishes; ana corrects > corrects marta:urgent; marta needs waiting marta",
+    "marta opens; 1 hours > ana waits waiting marta")
+
+STORY_7(a_correction_spares_those_who_have_only_declined, "ana urgent marta",
+    "ben covers; ines covers; marta declines; ines writes; ben takes",
+    "ana corrects > corrects ben:urgent ines:if-on-duty")
+
+STORY_7(a_correction_rings_the_colleague_who_has_thanked_for_the_order, "ana routine marta",
+    "ana adds cal; cal opens; marta finishes-with-text; cal thanks",
+    "ana corrects > corrects cal:if-shown marta:urgent")
+
+STORY_7(the_correction_of_a_cancelled_page_binds_nobody, "ana urgent marta",
+    "ben covers; ana finishes; ana corrects > corrects marta:if-shown ben:if-shown; ana waits waiting ben")
+
+STORY_7(the_next_holder_gets_the_correction_of_an_answered_page, "ana routine %medicine",
+    "marta writes; ana opens; ben holds; ana corrects > corrects marta:if-on-duty ben:urgent")
+
+STORY_7(a_colleagues_question_under_the_old_heading_is_the_last_word, "ana routine marta",
+    "ana adds cal; cal opens; cal offline; ana corrects; marta writes; ana opens",
+    "cal writes; marta opens > ana needs waiting marta")
+
+/* Crossed texts. */
+
+STORY_7(an_order_does_not_answer_what_it_crossed, "ana routine marta",
+    "marta offline; ana urges; marta writes > crossed 1; rings ana",
+    "marta online; marta opens; ana opens; 5 minutes > ana needs waiting marta unseen !unseen; unsettled",
+    "marta writes > crossed nothing; ana needs answered marta")
+
+STORY_7(a_question_crosses_an_order, "ana routine marta",
+    "ana offline; marta writes; ana writes > crossed 1; marta needs waiting marta unseen")
+
+STORY_7(a_quiet_text_crosses_nothing, "ana routine marta",
+    "marta offline; ana writes-quietly; marta writes > crossed nothing",
+    "ana writes; marta writes-quietly > crossed nothing")
+
+STORY_7(two_members_answer_at_once, "ana routine #pharmacy",
+    "ben offline; marta writes; ben writes > crossed 1")
+
+STORY_7(the_loser_of_a_race_is_marked, "ana routine #pharmacy",
+    "ben offline; marta takes",
+    "ben takes-with-text > overtaken; crossed nothing lost; ben waits taken marta unseen",
+    "ben online; ben writes > crossed nothing")
+
+STORY_7(a_take_does_not_answer_what_it_crossed, "ana urgent marta",
+    "marta offline; ana urges; marta takes; marta online; marta opens",
+    "5 minutes > ana needs taken marta unseen !unseen")
+
+/* The smaller rules of level 7. */
+
+STORY_7(a_recalled_answer_gives_the_urgent_text_a_deadline_again, "ana routine marta",
+    "marta takes; ana urges; marta writes; 10 minutes; marta recalls > ana waits taken marta",
+    "5 minutes > ana needs taken marta unseen !unseen",
+    "marta writes > ana needs taken marta")
+
+STORY_7(a_take_outlasts_the_recall_of_an_answer, "ana routine marta",
+    "ana urges; marta takes; marta writes; marta recalls; 10 minutes > ana waits taken marta")
+
+STORY_7(the_recall_of_an_opened_answer_has_a_deadline, "ana routine marta",
+    "marta writes; ana opens; marta recalls; 5 minutes > marta needs waiting marta unseen !unseen",
+    "ana opens > marta needs waiting marta")
+
+STORY(a_forward_that_was_passed_on, "ana routine marta",
+    "marta forwards ben; ben forwards ines; marta recalls",
+    "6: > marta needs waiting marta; ines off waiting marta",
+    "7: > marta waits waiting ines; ines needs waiting ines")
+
+STORY_7(the_last_members_hide_is_a_cant, "ana routine #pharmacy",
+    "marta hides; ben hides-last > ana needs declined ben !declined; marta off declined marta")
+
+STORY(the_headline_names_every_taker, "ana stat marta",
+    "ben covers > ana also starts-urgent",
+    "marta takes; ben takes > ana also takers 2 chooses")
+
+STORY(an_overdue_page_names_its_answerer, "ana urgent marta",
+    "marta writes; 5 minutes > ana needs overdue marta !overdue; ana also answerer marta chooses")
+
+STORY(a_row_says_that_its_answerer_has_gone, "ana routine marta",
+    "marta writes; ana writes; marta opens; marta leaves > ana waits waiting marta; ana also gone")
 
 /* clang-format on */
