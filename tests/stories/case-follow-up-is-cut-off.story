@@ -13,7 +13,7 @@ ann writes on bleeding "I meant 14"
 02:02:15 dee, ann look
   | dee: [bleeding] STAT from ann as cover for @omar: "Bleeding in bed 4" | Waiting for you | 2 unread | banner: answer
   | dee:   urgent from ann: "I meant 14"
-  | ann: [bleeding] STAT to omar: "Bleeding in bed 4" | Waiting for Omar
+  | ann: [bleeding] STAT to omar: "Bleeding in bed 4" | Waiting for Omar (Not seen yet)
   | ann:   urgent from you: "I meant 14" | Sending
   | ann's app warns: not sent yet
 ann has a signal again

@@ -42,7 +42,7 @@ omar pages #ward routinely "Bed 5: weight, please" as glanced
   | lena's phone rings: "New message"
 lena opens glanced
   | lena: [glanced] from omar for #ward: "Bed 5: weight, please" | Waiting for #ward
-  | lena:   buttons: take cant finish hide
+  | lena:   buttons: take cant forward finish hide
 lab reports to #ward urgent "Bed 6: Na 121" as unopened
   | kim's phone rings: "Urgent message"
   | lena's phone rings: "Urgent message"

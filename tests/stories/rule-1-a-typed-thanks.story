@@ -18,7 +18,7 @@ role %medicine held by marta
   | tom's phone rings: "Your role has changed"
 marta goes off duty
 ana, tom look
-  | ana: [sleep] to %medicine: "Bed 12 cannot sleep" | Waiting for Marta
+  | ana: [sleep] to %medicine: "Bed 12 cannot sleep" | Waiting for Marta (Marta has gone)
   | ana:   from you: "Thanks!" | Read
   | tom: chat @wardpost, last from wardpost: notice "role" about %medicine | 1 unread
 21:05 ana, marta look

@@ -7,7 +7,7 @@ team #pharmacy of pia, raj
   | raj's phone rings: "New message"
 raj opens dose
   | raj: [dose] from ana for #pharmacy: "Bed 6: the meropenem is missing" | Waiting for #pharmacy
-  | raj:   buttons: take cant finish hide
+  | raj:   buttons: take cant forward finish hide
 raj loses the signal
 raj takes dose
   | raj's app warns: not sent yet

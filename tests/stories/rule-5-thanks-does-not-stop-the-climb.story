@@ -16,5 +16,5 @@ ana thanks for sats
   | marta's phone rings: "Urgent message", 3 times
   | tom's phone rings: "Urgent message"
 02:11 ana, tom triage
-  | ana: needs me: [sats] | No answer: call (waiting for Tom) | banner: call | red
+  | ana: needs me: [sats] | Answered by Marta, not taken: call | banner: call | red
   | tom: needs me: [sats] | Waiting for you | 2 unread

@@ -9,10 +9,11 @@
 enum {
     WP_LIST_UNACKNOWLEDGED = 1,
     WP_LIST_TAKEN = 8,
+    WP_LIST_AWAITING = 9,
     WP_LIST_PAGES = 15,
     WP_LIST_ACTIVE_PAGES = 16,  /* Those that may be open or have something unread. */
     WP_LIST_UNSENT_READS = 200, /* Its rows are RPCs (tracking.c). */
-    WP_LIST_WARNED = 201,       /* Pages that may have a warning (warnings.h). */
+    WP_LIST_WARNED = 201,       /* Pages that may have a warning. */
     WP_LIST_QUEUED_LINKS = 210,
     WP_LIST_QUEUED_ACTS = 211, /* Pages (act_queue.h). */
 };

@@ -11,17 +11,17 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/try.h"
-#include "client/core/history/page_source.h"
-#include "client/core/keys/contacts.h"
-#include "client/core/state/effects.h"
-#include "client/core/state/fold.h"
-#include "client/core/people/groups.h"
 #include "client/core/history/lists.h"
-#include "client/core/people/names.h"
 #include "client/core/history/order.h"
+#include "client/core/history/page_source.h"
 #include "client/core/history/photos.h"
 #include "client/core/history/preferences.h"
 #include "client/core/history/retention.h"
+#include "client/core/keys/contacts.h"
+#include "client/core/people/groups.h"
+#include "client/core/people/names.h"
+#include "client/core/state/effects.h"
+#include "client/core/state/fold.h"
 #include "client/core/status/home_status.h"
 #include "client/core/status/link_status.h"
 #include "client/core/status/proof.h"
@@ -37,7 +37,7 @@
 #define DAY_MS (24ull * 3600 * 1000)
 #define RECENT_SCANNED_MAX 5000U
 #define LATE_ROUTINE_MS (5ull * 60 * 1000)
-#define LATE_URGENT_MS (60ull * 1000)  /* Also for STAT. */
+#define LATE_URGENT_MS (60ull * 1000) /* Also for STAT. */
 #define TIDY_COUNT 500u
 #define TIDY_PHOTO 20u /* In a batch, a photo counts as this many messages: its pages are overwritten. */
 #define PEOPLE_STEP 256u
@@ -55,8 +55,10 @@ static int message_tell(struct wp_core *core, const struct wp_row *row, const Wp
     if (core->is_replaying) {
         return WP_OK;
     }
-    json_t *event = json_pack("{s:s, s:o}", "event", "message", "message", wp_message_json(core, row, message));
-    if (wp_message_is_quiet(message, core->identity.user) || (wp_row_is_unread(row) && wp_message_is_muted(core, message))) {
+    json_t *event =
+        json_pack("{s:s, s:o}", "event", "message", "message", wp_message_json(core, row, message));
+    if (wp_message_is_quiet(message, core->identity.user) ||
+        (wp_row_is_unread(row) && wp_message_is_muted(core, message))) {
         json_object_set_new(event, "muted", json_true());
     }
     return wp_effect_tell(core, 0, event);
@@ -95,7 +97,7 @@ static int chat_note(struct wp_core *core, const char *chat, const struct wp_row
     return wp_row_save(core, WP_TABLE_CHATS, &row, &head->base, wp_slice(NULL, 0));
 }
 
-/* Keeps the lists of pages, and HomeStat.assigned, in step with a message. */
+/* Keeps the lists of pages in step with a message. */
 static void pages_update(struct wp_core *core, int64_t key, const Wp__HomeMessage *message)
 {
     if (message->page_key != 0) {
@@ -106,12 +108,10 @@ static void pages_update(struct wp_core *core, int64_t key, const Wp__HomeMessag
     }
     wp_list_set(core, WP_LIST_PAGES, key, true);
     wp_list_set(core, WP_LIST_ACTIVE_PAGES, key, true);
-    if (message->stat && !message->mine && !message->stat->cover_sender[0] && !core->is_upgrading) {
-        struct wp_assignment assignment;
-        wp_assignment_get(core, message, &assignment);
-        message->stat->assigned = wp_assignment_is_own(&assignment);
-        wp_list_set(core, WP_LIST_TAKEN, key, message->stat->assigned);
-        if (wp_forwarded_stat_rings(message, &assignment)) {
+    if (!message->mine && !wp_stat_of(message)->cover_sender[0] && !core->is_upgrading) {
+        const struct wp_work work = wp_home_work_get(core, NULL, message);
+        wp_list_set(core, WP_LIST_TAKEN, key, work.is_own);
+        if (work.is_forwarded_stat) {
             wp_list_set(core, WP_LIST_UNACKNOWLEDGED, key, true);
         }
     }
@@ -125,10 +125,12 @@ struct wp_scan wp_chat_scan(struct wp_core *core, const char *chat)
         .group = wp_store_group(core->store, WP_TABLE_MESSAGES, chat)};
 }
 
-bool wp_message_next(struct wp_core *core, struct wp_scan *scan, struct wp_row *ret_row, Wp__HomeMessage **ret_message)
+bool wp_message_next(
+    struct wp_core *core, struct wp_scan *scan, struct wp_row *ret_row, Wp__HomeMessage **ret_message)
 {
     return wp_store_next(core->store, scan, ret_row) == WP_OK &&
-           wp_row_head(core, ret_row, &wp__home_message__descriptor, (ProtobufCMessage **)ret_message) == WP_OK;
+           wp_row_head(core, ret_row, &wp__home_message__descriptor, (ProtobufCMessage **)ret_message) ==
+               WP_OK;
 }
 
 bool wp_message_is_reply(struct wp_core *core, const Wp__HomeMessage *message)
@@ -178,6 +180,7 @@ int wp_message_add(struct wp_core *core, const Wp__HomeMessage *message, Wp__Hom
     }
     Wp__HomeMessage filed = *message;
     filed.is_filed = true;
+    filed.level = core->feature_level;
     WP_TRY(wp_row_save(core, WP_TABLE_MESSAGES, &row, &filed.base, text));
     pages_update(core, row.key, message);
     error = chat_note(core, message->chat, &row, message, row.key);
@@ -203,7 +206,8 @@ int wp_message_alias_add(struct wp_core *core, int64_t key, struct wp_slice id, 
     return wp_message_alias_put(core, key, core->identity.user, id, person);
 }
 
-int wp_message_alias_put(struct wp_core *core, int64_t key, const char *from, struct wp_slice id, const char *person)
+int wp_message_alias_put(
+    struct wp_core *core, int64_t key, const char *from, struct wp_slice id, const char *person)
 {
     Wp__HomePerson whom = WP__HOME_PERSON__INIT;
     struct wp_row row = {.group = key, .time_ms = core->now_ms, .has_mark = true};
@@ -241,14 +245,16 @@ int wp_message_find(struct wp_core *core, const char *from, struct wp_slice id, 
     return error;
 }
 
-int wp_reference_find(
-    struct wp_core *core, const Wp__Reference *reference, struct wp_row *ret_row, Wp__HomeMessage **ret_message)
+int wp_reference_find(struct wp_core *core, const Wp__Reference *reference, struct wp_row *ret_row,
+    Wp__HomeMessage **ret_message)
 {
     char alias[WP_NAME_SIZE_MAX + 1];
-    return wp_message_find(core, reference->sender, wp_binary_slice(reference->id), ret_row, ret_message, alias);
+    return wp_message_find(
+        core, reference->sender, wp_binary_slice(reference->id), ret_row, ret_message, alias);
 }
 
-/* Tries each name of a table whose heads begin with one. They are decoded outside the arena, as they are many. */
+/* Tries each name of a table whose heads begin with one. They are decoded outside the arena, as they are
+ * many. */
 static int named_find(struct wp_core *core, enum wp_table table, struct wp_slice id, struct wp_row *ret_row,
     Wp__HomeMessage **ret_message)
 {
@@ -260,12 +266,14 @@ static int named_find(struct wp_core *core, enum wp_table table, struct wp_slice
         WP_TRY(wp_store_next(core->store, &scan, &row));
         if (table == WP_TABLE_CONTACTS) {
             Wp__HomeContact *contact = wp__home_contact__unpack(NULL, row.head.size, row.head.data);
-            error = contact ? wp_message_find(core, contact->name, id, ret_row, ret_message, alias) : WP_E_CORRUPT;
+            error = contact ? wp_message_find(core, contact->name, id, ret_row, ret_message, alias)
+                            : WP_E_CORRUPT;
             wp__home_contact__free_unpacked(contact, NULL);
         } else {
             Wp__HomeChat *chat = wp__home_chat__unpack(NULL, row.head.size, row.head.data);
-            error = chat ? wp_message_find(core, wp_address_of_chat(chat->chat), id, ret_row, ret_message, alias)
-                         : WP_E_CORRUPT;
+            error =
+                chat ? wp_message_find(core, wp_address_of_chat(chat->chat), id, ret_row, ret_message, alias)
+                     : WP_E_CORRUPT;
             wp__home_chat__free_unpacked(chat, NULL);
         }
     }
@@ -273,7 +281,8 @@ static int named_find(struct wp_core *core, enum wp_table table, struct wp_slice
 }
 
 /* An integration that writes only to teams is neither a contact nor a conversation. */
-static int recent_find(struct wp_core *core, struct wp_slice id, struct wp_row *ret_row, Wp__HomeMessage **ret_message)
+static int recent_find(
+    struct wp_core *core, struct wp_slice id, struct wp_row *ret_row, Wp__HomeMessage **ret_message)
 {
     struct wp_scan scan = {.table = WP_TABLE_MESSAGES, .down = true};
     for (unsigned i = 0; i < RECENT_SCANNED_MAX; i++) {
@@ -288,7 +297,8 @@ static int recent_find(struct wp_core *core, struct wp_slice id, struct wp_row *
     return WP_E_NOT_FOUND;
 }
 
-int wp_message_find_any(struct wp_core *core, struct wp_slice id, struct wp_row *ret_row, Wp__HomeMessage **ret_message)
+int wp_message_find_any(
+    struct wp_core *core, struct wp_slice id, struct wp_row *ret_row, Wp__HomeMessage **ret_message)
 {
     char alias[WP_NAME_SIZE_MAX + 1];
     int error = wp_message_find(core, core->identity.user, id, ret_row, ret_message, alias);
@@ -325,8 +335,8 @@ Wp__RecallOutcome wp_message_recall_outcome(const struct wp_row *row, const Wp__
 {
     bool answered = message->stat && (message->stat->acknowledged_here || message->stat->declined_ms);
     bool shown = wp_row_was_opened(row, message) || message->offered || message->exposed;
-    /* A copy that the device made by itself shows nothing to its user. But a sender that does not sign is too old
-     * to learn of copies in another way. */
+    /* A copy that the device made by itself shows nothing to its user. But a sender that does not sign is too
+     * old to learn of copies in another way. */
     for (size_t i = 0; i < message->n_copies; i++) {
         shown = shown || message->copies[i]->reply != 0 || !message->original;
     }
@@ -612,8 +622,9 @@ static json_t *quote_json(struct wp_core *core, const Wp__Reference *quote)
     const struct {
         const char *name;
         bool is_set;
-    } flags[] = {{"mine", quoted->mine}, {"cut", excerpt.size < row.body.size}, {"photo", quoted->photo != NULL},
-        {"recalled", quoted->recall != NULL}, {"withdrawn", quoted->stat && quoted->stat->withdrawn},
+    } flags[] = {{"mine", quoted->mine}, {"cut", excerpt.size < row.body.size},
+        {"photo", quoted->photo != NULL}, {"recalled", quoted->recall != NULL},
+        {"withdrawn", quoted->stat && quoted->stat->withdrawn},
         {"unauthenticated", wp_message_unauthenticated(core, quoted)}};
     for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++) {
         if (flags[i].is_set) {
@@ -658,7 +669,8 @@ static void corrections_json_add(struct wp_core *core, const Wp__HomeMessage *me
     wp_scope_end(core, outer);
 }
 
-/* Whether the message is, or is on, an open page that this user answers. A thumbs-up would neither ring nor finish it. */
+/* Whether the message is, or is on, an open page that this user answers. A thumbs-up would neither ring nor
+ * finish it. */
 static bool is_to_be_answered(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message)
 {
     if (message->page_key == 0) {
@@ -671,6 +683,26 @@ static bool is_to_be_answered(struct wp_core *core, const struct wp_row *row, co
                    wp_page_awaits_own_answer(core, &page_row, page);
     wp_scope_end(core, outer);
     return is_open;
+}
+
+/* A page's status knows a text only by its tag. */
+static void follow_up_resolve(struct wp_core *core, int64_t page, json_t *unopened)
+{
+    if (!json_object_get(unopened, "follow_up")) {
+        return;
+    }
+    const json_int_t tag = json_integer_value(json_object_get(unopened, "follow_up"));
+    struct wp_scan scan = wp_list_scan(-page);
+    json_object_del(unopened, "follow_up");
+    for (int64_t key; (key = wp_list_next(core, &scan));) {
+        struct wp_row row;
+        Wp__HomeMessage *reply;
+        const struct wp_arena outer = wp_scope_begin(core);
+        if (wp_message_get(core, key, &row, &reply) == WP_OK && wp_text_tag(reply->id.data) == tag) {
+            json_object_set_new(unopened, "follow_up", json_integer(key));
+        }
+        wp_scope_end(core, outer);
+    }
 }
 
 json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message)
@@ -691,7 +723,8 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
         return NULL;
     }
     times_add(message, out);
-    if (message->overtaken_by && !message->recall && !message->passed_by[0] && (unsigned)message->overtaken_lane <= WP__LANE__STAT) {
+    if (message->overtaken_by && !message->recall && !message->passed_by[0] &&
+        (unsigned)message->overtaken_lane <= WP__LANE__STAT) {
         json_object_set_new(out, "overtaken", json_string(lanes[message->overtaken_lane]));
         if (message->overtaken_elsewhere) {
             json_object_set_new(out, "overtaken_elsewhere", json_true());
@@ -784,6 +817,7 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
     wp_reactions_json_add(core, row, message, out);
     json_object_set_new(out, "order", json_integer((json_int_t)wp_message_order(message)));
     wp_status_json_add(core, row, message, out);
+    follow_up_resolve(core, row->key, json_object_get(out, "unopened"));
     corrections_json_add(core, message, out);
     return out;
 }
@@ -834,7 +868,8 @@ int wp_message_purge(struct wp_core *core, int64_t key, const char *chat)
 int wp_message_delete(struct wp_core *core, int64_t key, const char *chat)
 {
     WP_TRY(wp_message_purge(core, key, chat));
-    return wp_effect_tell(core, 0, json_pack("{s:s, s:s, s:I}", "event", "remove", "chat", chat, "key", (json_int_t)key));
+    return wp_effect_tell(
+        core, 0, json_pack("{s:s, s:s, s:I}", "event", "remove", "chat", chat, "key", (json_int_t)key));
 }
 
 int wp_chat_delete(struct wp_core *core, const char *chat, int64_t kept, int64_t *ret_left)
@@ -849,7 +884,8 @@ int wp_chat_delete(struct wp_core *core, const char *chat, int64_t kept, int64_t
     int64_t place = row.key;
     while (!error && deleted < TIDY_COUNT) {
         error = wp_store_next(core->store, &scan, &row);
-        if (!error && row.state != WP__HOME_STATE__HOME_WAITING && !wp_acts_wait_for(core, row.key) && (kept == 0 || row.key < kept)) {
+        if (!error && row.state != WP__HOME_STATE__HOME_WAITING && !wp_acts_wait_for(core, row.key) &&
+            (kept == 0 || row.key < kept)) {
             int64_t key = row.key;
             error = wp_store_delete(core->store, WP_TABLE_MESSAGES, key);
             error = error ? error : sent_delete(core, key);

@@ -1,6 +1,5 @@
 #include "client/core/history/page_source.h"
 
-#include "client/core/status/assignment.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
 #include "proto/group_id.h"

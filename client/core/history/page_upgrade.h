@@ -1,6 +1,6 @@
-/* Sorts the messages that release 0.4.0 or earlier has stored into pages, replies and chat. It only adds
- * fields and list entries, so such a release can still open the store, and what that adds is sorted in turn.
- */
+/* Converts what earlier releases have stored. The messages of 0.4.0 and before are sorted into pages, replies
+ * and chat. A page that had no home in 0.6.0 or before gets a last status from its log of events, and is
+ * untracked. In doubt it stays open. */
 #ifndef WP_CORE_PAGE_UPGRADE_H
 #define WP_CORE_PAGE_UPGRADE_H
 

@@ -7,7 +7,6 @@
 #include "base/try.h"
 #include "client/core/keys/contacts.h"
 #include "client/core/state/effects.h"
-#include "client/core/status/assignment.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
 #include "proto/push.h"

@@ -50,9 +50,7 @@ static bool page_stays(
     wp_work_get(core, row, page, &work);
     bool stays = work.is_open || wp_row_is_unread(row) || page->n_acts > 0 ||
                  (page->status && page->status->changed_ms >= before_ms);
-    for (size_t i = 0; i < page->n_events; i++) {
-        stays = stays || page->events[i]->time_ms >= before_ms;
-    }
+    stays = stays || page->finished_ms >= before_ms;
     struct wp_scan scan = wp_list_scan(-row->key);
     struct wp_row reply_row;
     Wp__HomeMessage *reply;

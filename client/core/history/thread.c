@@ -9,7 +9,6 @@
 #include "client/core/history/lists.h"
 #include "client/core/history/messages.h"
 #include "client/core/status/home_status.h"
-#include "client/core/status/homeless/event_log.h"
 #include "client/core/status/proof.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/status.h"
@@ -140,12 +139,11 @@ void wp_thread_people(struct wp_core *core, const struct wp_thread *thread, stru
 {
     const Wp__HomeMessage *page = thread->page;
     message_people(core, page, people);
-    struct wp_assignment assignment;
-    wp_assignment_get(core, page, &assignment);
-    for (size_t i = 0; i < assignment.count; i++) {
-        if (assignment.people[i].state >= WP_ASSIGNEE_ASKED &&
-            assignment.people[i].state <= WP_ASSIGNEE_DONE) {
-            wp_people_add(core, people, assignment.people[i].person);
+    struct wp_page_status_buffer buffer;
+    const struct wp_page_status *status = wp_home_status_get(core, page, &buffer);
+    for (const struct wp_page_part *part = status->parts; part < status->parts + status->part_count; part++) {
+        if (wp_part_is_engaged(status, part)) {
+            wp_people_add(core, people, part->name);
         }
     }
     addressees_add(core, page, people);
@@ -281,9 +279,10 @@ static bool admits(struct wp_core *core, const struct wp_thread *thread, const W
 
 static bool involves(const struct wp_core *core, const Wp__HomeMessage *page, const char *person)
 {
-    struct wp_assignment assignment;
-    wp_assignment_get(core, page, &assignment);
-    if (strcmp(page->from, person) == 0 || wp_assignment_state(&assignment, person) != WP_ASSIGNEE_NONE) {
+    struct wp_page_status_buffer buffer;
+    const struct wp_page_status *status = wp_home_status_get(core, page, &buffer);
+    const struct wp_page_part *part = wp_part_find(status, person);
+    if (strcmp(page->from, person) == 0 || (part && wp_part_is_named(status, part))) {
         return true;
     }
     return page->mine &&
@@ -308,7 +307,8 @@ static bool has_other_page(struct wp_core *core, int64_t page, const Wp__HomeMes
             !other->lacks_page) {
             uint64_t other_ms = wp_message_written_ms(other);
             is_past = !other->is_page && row.time_ms + 2 * WP_SHIFT_MS < written_ms;
-            bool is_current = other_ms + WP_SHIFT_MS > written_ms || (other->stat && other->stat->assigned);
+            bool is_current =
+                other_ms + WP_SHIFT_MS > written_ms || wp_home_work_get(core, NULL, other).is_own;
             bool shares_team = wp_message_address(other).kind == WP_ADDRESS_TEAM &&
                                strcmp(other->chat, reply->chat) == 0 && !reply->non_member;
             found =
@@ -380,18 +380,8 @@ int64_t wp_thread_file(struct wp_core *core, const Wp__Thread *said, bool stays,
     return page_join(core, stays, message);
 }
 
-static uint64_t clock_of(const struct wp_core *core, const Wp__HomeMessage *reply)
-{
-    uint64_t clock = reply->thread->clock;
-    bool is_local = reply->mine && strcmp(reply->from_device, core->identity.device) == 0;
-    if ((is_local && clock != 0) || wp_event_clock_is_plausible(core, clock)) {
-        return clock;
-    }
-    return wp_message_order(reply);
-}
-
-/* Records in its page what the stored reply `key` does to that page. */
-static void effects_record(struct wp_core *core, int64_t key, const Wp__HomeMessage *reply)
+/* A stored reply makes its message a page, and brings back a page that this user had put away. */
+static void effects_record(struct wp_core *core, const Wp__HomeMessage *reply)
 {
     struct wp_row row;
     Wp__HomeMessage *page;
@@ -399,43 +389,22 @@ static void effects_record(struct wp_core *core, int64_t key, const Wp__HomeMess
     if (!thread || wp_message_get(core, reply->page_key, &row, &page) != WP_OK) {
         return;
     }
-    bool changed = !wp_message_is_page(page);
-    bool counts = reply->sealing == WP__SEALING__DEVICE && !reply->recall && !page->recall;
-    bool by_sender = strcmp(reply->from, page->from) == 0;
-    Wp__HomeEvent event = WP__HOME_EVENT__INIT;
-    page->is_page = page->is_page || changed;
-    event.kind = WP_EVENT(FORWARDED);
-    event.person = reply->from;
-    event.clock = clock_of(core, reply);
-    event.time_ms = wp_message_written_ms(reply);
-    event.reply = key;
-    event.tag = wp_text_tag(reply->id.data);
-    event.effect = thread->effect;
-    event.is_owed = thread->n_newcomers > 0 && !core->is_upgrading;
-    event.is_escalating = event.is_owed && thread->is_escalating;
-    for (size_t i = 0; counts && i < thread->n_newcomers; i++) {
-        event.to = thread->newcomers[i];
-        changed = (!wp_forward_is_void(reply, event.to) && wp_event_add(core, page, &event)) || changed;
+    bool is_forward = wp_message_introduces(reply, core->identity.user);
+    bool asks = is_forward || (!thread->is_quiet && !reply->mine);
+    bool comes_back = asks && (page->is_put_away || page->finished_ms != 0) && !page->recall &&
+                      !wp_stat_of(page)->withdrawn;
+    if (wp_message_is_page(page) && !is_forward && !comes_back) {
+        return;
     }
-    if (wp_message_introduces(reply, core->identity.user)) {
+    page->is_page = page->is_page || !wp_message_is_page(page);
+    if (is_forward) {
         page->was_escalating = thread->is_escalating;
     }
-    if (by_sender) { /* From release 0.4.0, any text may be the next patient. */
-        event.kind = WP_EVENT(FOLLOWED_UP);
-        counts = counts && (wp_message_is_follow_up(reply) || (!thread->is_chosen && !core->is_upgrading));
-    } else {
-        event.kind = thread->effect == WP__THREAD__EFFECT__TAKES ? WP_EVENT(TAKEN) : WP_EVENT(DECLINED);
-        counts = counts && (thread->effect == WP__THREAD__EFFECT__TAKES ||
-                               thread->effect == WP__THREAD__EFFECT__DECLINES);
+    if (comes_back) {
+        page->is_put_away = false;
+        page->finished_ms = 0;
     }
-    changed = (counts && thread->n_newcomers == 0 && wp_event_add(core, page, &event)) || changed;
-    if (changed && wp_stat_ensure(core, page)) {
-        if (counts && by_sender) {
-            page->stat->done = NULL;
-        }
-        page->stat->dismissed = page->stat->dismissed && thread->effect != WP__THREAD__EFFECT__DECLINES;
-        wp_message_change_quietly(core, &row, page);
-    }
+    wp_message_change_quietly(core, &row, page);
 }
 
 /* Files a stored message again. Returns whether it has joined a thread. */
@@ -453,7 +422,7 @@ static bool refile(struct wp_core *core, int64_t key)
         if (page != 0) {
             reference_add(core, -page, key);
             wp_message_replace(core, &row, chat, message, wp_slice(NULL, 0));
-            effects_record(core, key, message);
+            effects_record(core, message);
         }
     }
     wp_scope_end(core, outer);
@@ -488,7 +457,7 @@ void wp_thread_add(struct wp_core *core, int64_t page, int64_t key, const Wp__Ho
         reference_add(core, orphans_group(core, named->sender, named->id), key);
     } else if (page != 0 && page != key) {
         reference_add(core, -page, key);
-        effects_record(core, key, message);
+        effects_record(core, message);
     }
     if (page != 0 && named &&
         message->thread->n_newcomers > 0) { /* A newcomer's reply can overtake the forward. */
@@ -516,6 +485,6 @@ void wp_thread_upgrade(struct wp_core *core, struct wp_row *row, Wp__HomeMessage
     }
     if (message->page_key != 0 || message->lacks_page || wp_message_is_page(message)) {
         wp_message_change_quietly(core, row, message);
-        effects_record(core, row->key, message);
+        effects_record(core, message);
     }
 }

@@ -125,6 +125,7 @@ static const char keep_value[] = "keep_days";
 static const char history_value[] = "history_hours";
 static const char shift_value[] = "shift_hours";
 static const char flags_value[] = "device_policy";
+static const char level_value[] = "feature_level";
 /* After a rollback, release 0.6.0 reads the cluster's feature level from the bits of LEVELS. */
 enum { PIN_REQUIRED = 1, OFFLINE_UNLOCK = 2, LEVELS = 4 | 8 | 16 | 32, CLIMBS = 64 };
 
@@ -147,6 +148,7 @@ static int number_save(struct wp_core *core, const char *name, uint32_t number)
 int wp_device_policy_load(struct wp_core *core)
 {
     uint32_t flags = 0;
+    WP_TRY(number_load(core, level_value, &core->feature_level));
     WP_TRY(number_load(core, keep_value, &core->policy.keep_days));
     WP_TRY(number_load(core, history_value, &core->policy.history_hours));
     WP_TRY(number_load(core, shift_value, &core->policy.shift_hours));
@@ -196,6 +198,10 @@ static int policy_note(struct wp_core *core, const Wp__PrekeysState *state)
 int wp_prekeys_answer(struct wp_core *core, const Wp__PrekeysState *state)
 {
     core->is_cluster_too_old = state->feature_level < WP_FEATURE_LEVEL_FLOOR;
+    if (state->feature_level != core->feature_level) {
+        core->feature_level = state->feature_level;
+        WP_TRY(number_save(core, level_value, core->feature_level));
+    }
     int noted = policy_note(core, state);
     if (noted) {
         return noted;

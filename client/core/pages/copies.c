@@ -273,7 +273,7 @@ bool wp_copies_stat_is_open(struct wp_core *core, const Wp__HomeMessage *page)
         return page->mine;
     }
     bool is_answered = stat->n_takers > 0 || (stat->answer && !stat->answer->notice_only);
-    return !is_answered && !stat->closed && !stat->close_ms && !stat->done && !stat->forwarded;
+    return !is_answered && !stat->closed && !stat->close_ms && !stat->forwarded;
 }
 
 bool wp_copy_stands(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter)

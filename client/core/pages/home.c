@@ -5,31 +5,13 @@
 #include "base/error.h"
 #include "client/core/history/lists.h"
 #include "client/core/history/messages.h"
-#include "client/core/keys/contacts.h"
-#include "client/core/outbox/act_queue.h"
+#include "client/core/outbox/outbox.h"
 #include "client/core/pages/relief.h"
-#include "client/core/pages/statement.h"
-#include "client/core/people/groups.h"
+#include "client/core/pages/stat.h"
 #include "client/core/state/questions.h"
 #include "client/core/status/home_status.h"
-#include "client/core/status/homeless/event_log.h"
-#include "client/core/status/link_status.h"
 #include "proto/address.h"
 #include "proto/crypto/act_signature.h"
-
-/* Anybody who knows a page's ID can write a statement. If a stranger's is true, the home hears of it too. */
-bool wp_home_is_ended_by(const Wp__HomeMessage *page, const Wp__HomeNotice *statement)
-{
-    if (!page->status || !wp_page_has_home(page) || strcmp(statement->signed_for, page->from) != 0) {
-        return false;
-    }
-    for (size_t i = 0; i < page->status->n_parts; i++) {
-        if (strcmp(page->status->parts[i]->name, statement->name) == 0) {
-            return true;
-        }
-    }
-    return wp_page_lists(page, statement->name) || wp_message_had(page, statement->name);
-}
 
 static bool act_proves(const Wp__Act *act, const Wp__PageStatus *status, const Wp__PagePart *part)
 {
@@ -92,73 +74,11 @@ static bool is_newer(const Wp__PageStatus *status, const Wp__PageStatus *known)
     return status->number > known->number;
 }
 
-/* The released member `done`. It names this user from the moment of their own Done. */
-static void done_note(struct wp_core *core, Wp__HomeMessage *page)
-{
-    struct wp_page_status_buffer buffer;
-    page->stat->done = NULL;
-    if (!wp_home_status_get(core, page, &buffer)) {
-        return;
-    }
-    const struct wp_page_summary summary = wp_page_summary_get(&buffer.status, core->identity.user);
-    const struct wp_page_part *finisher = summary.part;
-    if (summary.headline == WP_HEADLINE_DONE) {
-        finisher = wp_part_find(&buffer.status, summary.about);
-    }
-    if (finisher && finisher->state == WP_PART_DONE && finisher->has_taken) {
-        bool is_proven = !wp_home_claim_is_unproven(core, page, finisher->name);
-        wp_stat_done_set(core, page, finisher->name, finisher->time_ms, is_proven);
-    }
-}
-
-static void member_tell(struct wp_core *core, int64_t key, const Wp__HomeMessage *page,
-    const Wp__HomeEvent *event, const char *member)
-{
-    if (wp_address_valid(member) && strcmp(member, core->identity.user) != 0 &&
-        strcmp(member, page->from) != 0) {
-        wp_event_send(core, key, page, event, member);
-    }
-}
-
-/* Without a home, a Take is a reply to the whole team. The Take of an act was not, so a member with an older
- * device would go on to do the same work. */
-static void members_tell(
-    struct wp_core *core, int64_t key, const Wp__HomeMessage *page, const Wp__HomeEvent *event)
-{
-    const Wp__PageState *list = wp_page_people(page);
-    for (size_t i = 0; list && i < list->n_people; i++) {
-        member_tell(core, key, page, event, list->people[i]->name);
-    }
-    if (!wp_group_id_of_chat(page->chat)) {
-        return;
-    }
-    const Wp__HomeGroup *group = wp_groups_find(core, wp_address_parse_chat(page->chat).name);
-    for (size_t i = 0; group && i < group->n_members; i++) {
-        member_tell(core, key, page, event, group->members[i]);
-    }
-}
-
-/* A device with an older release has missed what this user told only the home. */
-static void own_event_repeat(struct wp_core *core, int64_t key, Wp__HomeMessage *page)
-{
-    for (size_t i = page->n_events; i-- > 0;) {
-        const Wp__HomeEvent *event = page->events[i];
-        if (event->reply == 0 && event->kind != WP_EVENT(DECLINED) && event->kind != WP_EVENT(HIDDEN) &&
-            strcmp(event->person, core->identity.user) == 0) {
-            wp_event_announce(core, key, page, event, false);
-            if (!page->mine && wp_message_address(page).kind == WP_ADDRESS_TEAM) {
-                members_tell(core, key, page, event);
-            }
-            return;
-        }
-    }
-}
-
 bool wp_home_status_merge(
     struct wp_core *core, int64_t key, Wp__HomeMessage *page, Wp__PageStatus *status, bool *ret_alerts)
 {
     struct wp_page_status_buffer buffer;
-    if (page->is_homeless || !wp_page_status_decode(status, &buffer) ||
+    if (wp_page_is_untracked(page) || !wp_page_status_decode(status, &buffer) ||
         strcmp(status->page->sender, page->from) != 0 || !wp_stat_ensure(core, page)) {
         return false;
     }
@@ -176,16 +96,16 @@ bool wp_home_status_merge(
     page->status = wp_arena_copy(core, &kept, sizeof kept, 0);
     page->home_address = status->address;
     page->is_page = true;
+    page->is_put_away = page->is_put_away && (is_same || !wp_page_has_home(page));
     page->stat->dismissed = page->stat->dismissed && !*ret_alerts;
+    if (page->mine && wp_page_awaits_reader(core, page)) {
+        wp_list_set(core, WP_LIST_AWAITING, key, true);
+    }
     if (*ret_alerts) {
         wp_list_set(core, WP_LIST_WARNED, key, true);
     }
-    done_note(core, page);
     if (status->is_homeless || status->epoch < core->epoch) {
-        wp_home_leave(core, key, page, false);
-    }
-    if (status->is_homeless) {
-        own_event_repeat(core, key, page);
+        wp_page_untrack(core, key, page);
     }
     return !core->failed;
 }
@@ -207,73 +127,61 @@ void wp_home_status_take(struct wp_core *core, int64_t key, Wp__PageStatus *stat
     wp_relief_review(core, key);
 }
 
-static void event_append(struct wp_core *core, Wp__HomeMessage *page, Wp__HomeEvent__Kind kind,
-    const char *person, uint64_t time_ms)
-{
-    Wp__HomeEvent event = WP__HOME_EVENT__INIT;
-    event.kind = kind;
-    event.person = wp_lend_text(person);
-    event.time_ms = time_ms;
-    event.clock = wp_event_clock_next(page);
-    event.is_listed = true;
-    wp_event_add(core, page, &event);
-}
-
-/* The log has the forwards and follow-ups already, because they are texts. */
-static void events_append(struct wp_core *core, Wp__HomeMessage *page, const struct wp_page_status *status)
-{
-    static const struct {
-        enum wp_part_state state;
-        Wp__HomeEvent__Kind kind;
-    } order[] = {{WP_PART_DECLINED, WP_EVENT(DECLINED)}, {WP_PART_DONE, WP_EVENT(DONE)},
-        {WP_PART_TAKEN, WP_EVENT(TAKEN)}};
-    for (size_t k = 0; k < sizeof order / sizeof order[0]; k++) {
-        for (const struct wp_page_part *part = status->parts; part < status->parts + status->part_count;
-            part++) {
-            bool is_by_opening = part->state == WP_PART_DONE && !part->has_taken && !status->has_answer;
-            /* The log knows only the askers whom the sender has added. Another's Take would be the answer. */
-            bool is_unknown = part->side == WP_SIDE_ASKER && !status->from_system &&
-                              !wp_page_has_only_added(page, part->name);
-            if (part->state == order[k].state && wp_address_valid(part->name) && !is_by_opening &&
-                !is_unknown && strcmp(part->name, status->sender) != 0) {
-                event_append(core, page, order[k].kind, part->name, part->time_ms);
-            }
-        }
-    }
-    if (status->is_ended && !status->from_system) {
-        event_append(core, page, WP_EVENT(ENDED), status->sender, status->changed_ms);
-    }
-}
-
 void wp_page_untrack(struct wp_core *, int64_t, Wp__HomeMessage *page)
 {
     page->is_untracked = true;
 }
 
-void wp_home_leave(struct wp_core *core, int64_t key, Wp__HomeMessage *page, bool tells_home)
+int wp_page_put_away(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *page, bool is_done)
+{
+    Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
+    Wp__Letter letter = WP__LETTER__INIT;
+    Wp__Answer answer = WP__ANSWER__INIT;
+    Wp__Reference reference = wp_message_reference(page);
+    if (is_done) {
+        answer.kind = page->mine ? WP__ANSWER__KIND__ENDED : WP__ANSWER__KIND__DONE;
+        page->finished_ms = core->now_ms;
+    } else {
+        answer.kind = WP__ANSWER__KIND__HIDDEN;
+        page->is_put_away = true;
+    }
+    answer.page = &reference;
+    outgoing.to = wp_lend_text(core->identity.user);
+    letter.kind = WP__LETTER__KIND__ANSWER;
+    letter.answer = &answer;
+    letter.read = &reference.id;
+    letter.n_read = 1;
+    letter.written_ms = core->now_ms;
+    (void)wp_outbox_add(
+        core, &outgoing, &letter); /* If the queue is full, the other devices keep the page. */
+    if (!wp_stat_ensure(core, page)) {
+        return core->failed;
+    }
+    return wp_stat_save(core, row, page);
+}
+
+/* Only a device of release 0.6.0 tells other people, once it has gone on without the page's home. Anybody who
+ * knows a page's ID can write that, so it never makes the status more reassuring. */
+bool wp_page_statement_merge(
+    struct wp_core *core, int64_t key, Wp__HomeMessage *page, const Wp__HomeNotice *statement)
 {
     struct wp_page_status_buffer buffer;
-    if (page->is_homeless) {
-        return;
+    const Wp__HomeEvent__Kind kind = statement->event->kind;
+    if (strcmp(statement->signed_for, page->from) != 0) {
+        return false;
     }
-    size_t kept = 0;
-    for (size_t i = 0; i < page->n_events; i++) { /* The queued acts will add theirs again. */
-        if (!page->events[i]->is_acted) {
-            page->events[kept++] = page->events[i];
-        }
+    bool is_own = strcmp(statement->name, core->identity.user) == 0;
+    if (kind == WP__HOME_EVENT__KIND__HIDDEN) {
+        page->is_put_away = page->is_put_away || is_own;
+        return is_own;
     }
-    page->n_events = kept;
-    if (page->status && wp_page_status_decode(page->status, &buffer)) {
-        events_append(core, page, &buffer.status);
+    if (is_own && kind != WP__HOME_EVENT__KIND__TAKEN) {
+        page->finished_ms = statement->time_ms;
     }
-    if (tells_home && page->status && !core->is_replaying) {
-        Wp__HomeAct *queued = wp_act_queue_kind(core, key, page, WP__ACT__KIND__LEAVE);
-        if (queued) {
-            queued->act->page = page->status->page;
-        }
+    bool is_party = is_own || wp_part_find(wp_home_status_get(core, page, &buffer), statement->name) ||
+                    wp_message_had(page, statement->name);
+    if (is_party && wp_page_has_home(page)) {
+        wp_page_untrack(core, key, page);
     }
-    page->is_homeless = true;
-    page->status = NULL;
-    page->overtaken_act = NULL;
-    page->proven = page->n_seen_texts = 0;
+    return is_party;
 }

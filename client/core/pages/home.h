@@ -1,5 +1,5 @@
-/* Stores the status that a page's home publishes, and lets a page go on without a home
- * (docs/developer/pages.md, "Pages without a home"). */
+/* Stores the status that a page's home publishes, and what this user does with a page that has no home
+ * (docs/developer/pages.md, "Untracked pages"). */
 #ifndef WP_CORE_HOME_H
 #define WP_CORE_HOME_H
 
@@ -15,12 +15,11 @@ void wp_home_status_take(struct wp_core *core, int64_t key, Wp__PageStatus *stat
 
 /* The cluster no longer has the page, which keeps its last status. The caller saves the page. */
 void wp_page_untrack(struct wp_core *core, int64_t key, Wp__HomeMessage *page);
-
-/* From now on the page has only its log of events, which begins with what the status said. Its queued acts
- * become letters (requests/act_fallback.h). With `tells_home`, the home is asked to publish no more. The
- * caller saves the page. */
-void wp_home_leave(struct wp_core *core, int64_t key, Wp__HomeMessage *page, bool tells_home);
-/* Whether the statement shows that one of the page's people has gone on without its home. */
-bool wp_home_is_ended_by(const Wp__HomeMessage *page, const Wp__HomeNotice *statement);
+/* This user finishes or hides the page, or confirms its withdrawal, on their own devices only. Saves it. */
+[[nodiscard]] int wp_page_put_away(
+    struct wp_core *core, struct wp_row *row, Wp__HomeMessage *page, bool is_done);
+/* Takes a statement that has an `event`. Returns whether the caller has to save the page. */
+bool wp_page_statement_merge(
+    struct wp_core *core, int64_t key, Wp__HomeMessage *page, const Wp__HomeNotice *statement);
 
 #endif

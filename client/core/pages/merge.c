@@ -208,11 +208,9 @@ static void announcement_inherit(struct wp_core *core, Wp__HomeMessage *copy, co
     }
     /* What this user has done with another text, or with none, does not count for this one. */
     bool is_same_text = message->mine || (!message->replaced && !has_no_text(&row, old));
-    message->events = old->events;
-    for (size_t i = 0; i < old->n_events; i++) {
-        if (is_same_text || strcmp(old->events[i]->person, core->identity.user) != 0) {
-            message->events[message->n_events++] = old->events[i];
-        }
+    if (is_same_text) {
+        message->is_put_away = old->is_put_away;
+        message->finished_ms = old->finished_ms;
     }
     if (!message->replaced) {
         message->reactions = old->reactions;
@@ -220,7 +218,8 @@ static void announcement_inherit(struct wp_core *core, Wp__HomeMessage *copy, co
     }
     message->status = old->status;
     message->proven = old->proven;
-    message->is_homeless = old->is_homeless;
+    message->level = old->level;
+    message->is_untracked = old->is_untracked;
     message->acts = old->acts;
     message->n_acts = old->n_acts;
     message->copies = old->copies;

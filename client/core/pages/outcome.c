@@ -9,21 +9,20 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "base/try.h"
 #include "base/log.h"
+#include "base/try.h"
+#include "client/core/history/messages.h"
 #include "client/core/keys/contacts.h"
+#include "client/core/outbox/outbox.h"
 #include "client/core/pages/copies.h"
+#include "client/core/pages/placeholder.h"
+#include "client/core/pages/stat.h"
 #include "client/core/pages/unlinked_copies.h"
 #include "client/core/pages/wanted_store.h"
 #include "client/core/people/names.h"
 #include "client/core/state/effects.h"
-#include "client/core/history/messages.h"
-#include "client/core/outbox/outbox.h"
-#include "client/core/pages/placeholder.h"
-#include "client/core/status/assignment.h"
 #include "client/core/status/home_status.h"
 #include "client/core/status/recall_status.h"
-#include "client/core/pages/stat.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/status.h"
 #include "client/core/status/thread_status.h"
@@ -142,16 +141,15 @@ static bool has_left_page(
 {
     struct wp_row other;
     Wp__HomeMessage *page;
-    struct wp_assignment assignment;
+    struct wp_page_status_buffer buffer;
     bool has_left = false;
     if (!is_listed(message, person) || message->page_key == 0 || wp_message_introduces(message, person)) {
         return false;
     }
     if (wp_message_get(core, message->page_key, &other, &page) == WP_OK) {
-        wp_assignment_get(core, page, &assignment);
-        enum wp_assignee_state state = wp_assignment_state(&assignment, person);
-        has_left = state == WP_ASSIGNEE_RELIEVED || state == WP_ASSIGNEE_DECLINED ||
-                   wp_assignment_is_forwarding(&assignment, person);
+        const struct wp_page_summary theirs =
+            wp_page_summary_get(wp_home_status_get(core, page, &buffer), person);
+        has_left = theirs.part->state > WP_PART_DONE || theirs.is_forwarding;
     }
     if (wp_core_fail(core, wp_store_get(core->store, WP_TABLE_MESSAGES, row->key, &other)) == WP_OK) {
         row->body = other.body; /* The page's has overwritten it. */
@@ -166,7 +164,8 @@ static bool report_set(struct wp_core *core, struct wp_row *row, Wp__HomeMessage
     if (state != WP__HOME_STATE__HOME_SENT) {
         return outcome_set(core, row, message, room, person, state, error, time_ms);
     }
-    /* With shared phones, whoever has handed a page over has usually signed out. Nobody needs to call them. */
+    /* With shared phones, whoever has handed a page over has usually signed out. Nobody needs to call them.
+     */
     if (error == WP_E_LOCKED && core->policy.shift_hours > 0 && has_left_page(core, row, message, person)) {
         error = WP_OK;
     }
@@ -261,8 +260,8 @@ static bool recall_again(struct wp_core *core, Wp__HomeMessage *message, const c
     return true;
 }
 
-static int resend_queue(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, const char *person,
-    size_t *room, bool if_unread)
+static int resend_queue(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message,
+    const char *person, size_t *room, bool if_unread)
 {
     struct wp_address to = wp_message_address(message);
     bool is_fixed = to.kind == WP_ADDRESS_USER || to.kind == WP_ADDRESS_NONE;
@@ -350,8 +349,8 @@ void wp_message_resent(struct wp_core *core, const Wp__Letter *copy)
 }
 
 /* Tells a sender, or the own devices, which messages of `from` were read. */
-static int marks_send(
-    struct wp_core *core, const char *to, const char *from, ProtobufCBinaryData *ids, size_t count, bool skipped)
+static int marks_send(struct wp_core *core, const char *to, const char *from, ProtobufCBinaryData *ids,
+    size_t count, bool skipped)
 {
     Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
     Wp__Letter letter = WP__LETTER__INIT;
@@ -391,13 +390,14 @@ int wp_unproven_marks_send(struct wp_core *core, const char *from, ProtobufCBina
     return error == WP_E_FULL ? WP_OK : error;
 }
 
-static bool page_find(struct wp_core *core, const struct wp_connection_receipt *notice, struct wp_row *ret_row,
-    Wp__HomeMessage **ret_page)
+static bool page_find(struct wp_core *core, const struct wp_connection_receipt *notice,
+    struct wp_row *ret_row, Wp__HomeMessage **ret_page)
 {
     char alias[WP_NAME_SIZE_MAX + 1];
     struct wp_slice id = wp_slice(notice->id, WP_UUID_SIZE);
-    return notice->has_id && (wp_message_find(core, core->identity.user, id, ret_row, ret_page, alias) == WP_OK ||
-                                 wp_stat_find(core, id, ret_row, ret_page) == WP_OK);
+    return notice->has_id &&
+           (wp_message_find(core, core->identity.user, id, ret_row, ret_page, alias) == WP_OK ||
+               wp_stat_find(core, id, ret_row, ret_page) == WP_OK);
 }
 
 /* A cover who is rung, or takes the page, needs what was written about it before. */
@@ -597,17 +597,16 @@ static bool page_follow(
     Wp__HomeState state = wp_outcome_of(row, message, person);
     bool is_new = state == WP__HOME_STATE__HOME_WAITING ||
                   (kind == WP_ADDRESS_ROLE && state == WP__HOME_STATE__HOME_SENT);
-    if (!is_new || (kind != WP_ADDRESS_ROLE && kind != WP_ADDRESS_TEAM) ||
-        !wp_message_is_page(message)) {
+    if (!is_new || (kind != WP_ADDRESS_ROLE && kind != WP_ADDRESS_TEAM) || !wp_message_is_page(message)) {
         return false;
     }
     struct wp_work work;
     wp_work_get(core, row, message, &work);
     uint64_t age_ms = wp_time_distance_ms(core->now_ms, message->time_ms);
     bool has_expired = age_ms >= WP_SHIFT_MS || (message->ttl_s && age_ms >= message->ttl_s * UINT64_C(1000));
-    if (!has_expired && !work.is_finished && !work.assignment.was_taken &&
-        strcmp(message->from_device, core->identity.device) == 0 && strcmp(person, core->identity.user) != 0 &&
-        !wp_wanted_resend_defer(core, message, person)) {
+    if (!has_expired && !work.is_finished && !work.was_taken &&
+        strcmp(message->from_device, core->identity.device) == 0 &&
+        strcmp(person, core->identity.user) != 0 && !wp_wanted_resend_defer(core, message, person)) {
         (void)wp_message_again(core, row, message, person, room);
     }
     return true;

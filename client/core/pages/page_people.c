@@ -13,7 +13,6 @@
 #include "client/core/state/effects.h"
 #include "client/core/state/questions.h"
 #include "client/core/status/home_status.h"
-#include "client/core/status/homeless/event_log.h"
 #include "client/core/status/link_status.h"
 #include "client/core/status/role_status.h"
 #include "proto/address.h"
@@ -85,33 +84,6 @@ void wp_page_people_fetch(struct wp_core *core, int64_t key, const Wp__HomeMessa
     }
 }
 
-void wp_page_people_verify(struct wp_core *core, int64_t key, const Wp__HomeMessage *page)
-{
-    struct wp_assignment assignment;
-    wp_assignment_get(core, page, &assignment);
-    for (size_t i = 0; !page->mine && !page->status && i < page->n_events; i++) {
-        const Wp__HomeEvent *event = page->events[i];
-        if (event->kind <= WP_EVENT(DONE) &&
-            wp_assignment_state(&assignment, event->person) == WP_ASSIGNEE_NONE) {
-            wp_page_people_fetch(core, key, page);
-            return;
-        }
-    }
-}
-
-/* Marks the answers whose writers the list names. Returns whether any is newly marked. */
-static bool answers_mark(Wp__HomeMessage *page)
-{
-    bool changed = false;
-    for (size_t i = 0; !page->mine && i < page->n_events; i++) {
-        Wp__HomeEvent *event = page->events[i];
-        if (event->kind <= WP_EVENT(DONE) && !event->is_listed && wp_page_lists(page, event->person)) {
-            event->is_listed = changed = true;
-        }
-    }
-    return changed;
-}
-
 static bool is_valid(const Wp__PageState *state)
 {
     bool valid = wp_address_well_formed(state->address) && state->n_people <= WP_PLAN_PEOPLE_MAX &&
@@ -134,11 +106,7 @@ static void list_save(struct wp_core *core, struct wp_row *row, Wp__HomeMessage 
         page->home_address = state->address;
     }
     page->list = wp_arena_copy(core, &list, sizeof list, 0);
-    if (answers_mark(page)) {
-        wp_message_change_quietly(core, row, page);
-    } else {
-        wp_row_save(core, WP_TABLE_MESSAGES, row, &page->base, wp_slice(NULL, 0));
-    }
+    wp_row_save(core, WP_TABLE_MESSAGES, row, &page->base, wp_slice(NULL, 0));
     wp_effect_tell(core, 0, json_pack("{s:s, s:I}", "event", "list", "key", (json_int_t)row->key));
 }
 
@@ -197,14 +165,13 @@ json_t *wp_page_people_json(struct wp_core *core, int64_t key, const Wp__HomeMes
         return NULL;
     }
     const Wp__PageState *state = wp_page_people(page);
-    struct wp_assignment assignment;
-    wp_assignment_get(core, page, &assignment);
+    struct wp_page_status_buffer buffer;
+    const struct wp_page_status *status = wp_home_status_get(core, page, &buffer);
     json_t *people = json_array();
     for (size_t i = 0; state && i < state->n_people; i++) {
         json_t *person = wp_person_json(core, state->people[i]->name);
-        /* Below STAT, the cluster does not hear of an addressee's Can't. */
-        if (state->people[i]->is_awaited &&
-            wp_assignment_state(&assignment, state->people[i]->name) != WP_ASSIGNEE_DECLINED) {
+        const struct wp_page_part *part = wp_part_find(status, state->people[i]->name);
+        if (state->people[i]->is_awaited && !(part && part->state == WP_PART_DECLINED)) {
             json_object_set_new(person, "awaited", json_true());
         }
         if (strcmp(state->people[i]->name, core->identity.user) == 0) {

@@ -1,5 +1,6 @@
 /* Pagers are derived from the stored conversation each time, so this user's other devices agree on them. */
 #include "client/core/pages/pagers.h"
+#include "client/core/status/home_status.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -118,7 +119,8 @@ static void takers_consider(
 {
     for (size_t i = 0; message->stat && i < message->stat->n_takers; i++) {
         const Wp__HomeNotice *taker = message->stat->takers[i];
-        bool is_recent = !message->stat->done && age_ms(core, taker->time_ms) < WP_PAGE_RECENT_MS;
+        bool is_recent = wp_home_work_get(core, NULL, message).home.summary.headline != WP_HEADLINE_DONE &&
+                         age_ms(core, taker->time_ms) < WP_PAGE_RECENT_MS;
         if (taker->kind == WP__HOME_NOTICE__KIND__BY_COVER && (any_age || is_recent)) {
             pager_add(core, message->chat, taker->name, false, pagers);
         }

@@ -20,7 +20,6 @@
 #include "client/core/pages/merge.h"
 #include "client/core/pages/stat.h"
 #include "client/core/state/questions.h"
-#include "client/core/status/homeless/event_log.h"
 #include "client/core/status/proof.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
@@ -85,20 +84,14 @@ static void check_queue(struct wp_core *core, int64_t key, const char *user, con
     }
 }
 
-/* Makes a copy unproven, and undoes what its signature has allowed. */
+/* Makes a copy unproven. */
 static void proof_revoke(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message)
 {
-    struct wp_row page_row;
-    Wp__HomeMessage *page;
     message->sealing = WP__SEALING__GATEWAY;
     message->unverified = true;
     message->original = NULL;
     wp_announcement_apply(message);
     wp_message_change_quietly(core, row, message);
-    if (wp_message_get(core, message->page_key, &page_row, &page) == WP_OK &&
-        wp_events_revoke(core, page, row->key, message)) {
-        wp_message_change(core, &page_row, page, wp_slice(NULL, 0));
-    }
 }
 
 /* The entry's state is the id of the key that has signed the copy, or 0 if the copy is called automated. */

@@ -16,13 +16,10 @@
 #include "client/core/outbox/act_queue.h"
 #include "client/core/outbox/channel.h"
 #include "client/core/pages/home.h"
-#include "client/core/pages/page_people.h"
 #include "client/core/pages/statement.h"
-#include "client/core/pages/warnings.h"
 #include "client/core/state/effects.h"
 #include "client/core/state/questions.h"
 #include "client/core/status/home_status.h"
-#include "client/core/status/homeless/event_log.h"
 #include "client/core/status/proof.h"
 #include "client/core/status/ring_status.h"
 #include "client/core/status/stat_status.h"
@@ -48,7 +45,7 @@ enum list {
     UNSENT_CLOSES = 6,
     DELAYED = 7,
     TAKEN = WP_LIST_TAKEN,
-    AWAITING = 9,
+    AWAITING = WP_LIST_AWAITING,
     UNSENT_FORWARDS = 10,
     UNANSWERED = 11, /* This user's pages to a role, below STAT. */
     ROLE_PAGES = 12, /* Those that this user has got. */
@@ -85,20 +82,14 @@ static void *head_next(struct wp_core *core, struct wp_scan *scan, struct wp_row
     return error ? NULL : head;
 }
 
-static bool rings_as_forward(const struct wp_core *core, const Wp__HomeMessage *message)
-{
-    struct wp_assignment assignment;
-    wp_assignment_get(core, message, &assignment);
-    return wp_forwarded_stat_rings(message, &assignment);
-}
-
 /* Whether an incoming STAT awaits this user's answer. Only a recipient silences it for the recipients. */
 static bool is_unacknowledged(const struct wp_core *core, const Wp__HomeMessage *message)
 {
     const Wp__HomeStat *stat = message->stat;
     bool as_cover = wp_stat_own_role(stat) == WP__HOME_NOTICE__KIND__BY_COVER;
     bool open = as_cover ? !stat->answer : wp_stat_can_acknowledge(message);
-    return (open && !stat->forwarded && !wp_stat_is_set_aside(stat)) || rings_as_forward(core, message);
+    return (open && !stat->forwarded && !wp_stat_is_set_aside(stat)) ||
+           wp_home_work_get(core, NULL, message).is_forwarded_stat;
 }
 
 static void lists_update(struct wp_core *core, int64_t key, const Wp__HomeMessage *message)
@@ -108,7 +99,10 @@ static void lists_update(struct wp_core *core, int64_t key, const Wp__HomeMessag
         bool open = wp_stat_is_unanswered(message) && !stat->closed;
         wp_list_set(core, OVERDUE, key, wp_stat_is_overdue(stat) && open && !stat->dismissed);
         wp_list_set(core, DELAYED, key, stat->delayed && !stat->dismissed);
-        if (stat->delayed || wp_stat_is_overdue(stat) || stat->n_forwards > 0) {
+        if (stat->unopened) {
+            wp_list_set(core, WARNED, key, true);
+        }
+        if (stat->delayed || wp_stat_is_overdue(stat)) {
             wp_list_set(core, AWAITING, key, true);
         }
     } else {
@@ -244,7 +238,7 @@ static bool may_act_on_opening(const struct wp_row *row, const Wp__HomeMessage *
         return false;
     }
     if (message->lane != WP__LANE__STAT) {
-        return message->n_events == 0;
+        return !message->status && message->n_acts == 0;
     }
     return wp_page_has_text(row, message) && wp_stat_can_acknowledge(message) &&
            !wp_stat_is_taken(message->stat) && !wp_stat_is_declined(message->stat);
@@ -312,10 +306,23 @@ static bool taker_add(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeNo
     if (!takes_text(notice) || !wp_stat_list_add(core, &stat->takers, &stat->n_takers, notice)) {
         return false;
     }
-    if (strcmp(notice->name, core->identity.user) != 0 && stat->acknowledged_here && stat->assigned &&
-        !wp_message_unauthenticated(core, message)) {
+    if (strcmp(notice->name, core->identity.user) != 0 && stat->acknowledged_here &&
+        wp_home_work_get(core, NULL, message).is_own && !wp_message_unauthenticated(core, message)) {
         wp_statement_send(core, message, WP__ANSWER__KIND__TAKEN, notice->name);
     }
+    return true;
+}
+
+/* A page that had reached no device at its deadline gets only `delayed`, and is still unopened when it
+ * arrives. */
+static bool unopened_set(struct wp_core *core, Wp__HomeMessage *page, const Wp__HomeNotice *notice)
+{
+    Wp__HomeWarning warning = WP__HOME_WARNING__INIT;
+    warning.time_ms = notice->time_ms;
+    if (!page->mine || !wp_message_is_page(page) || page->stat->unopened) {
+        return false;
+    }
+    page->stat->unopened = wp_arena_copy(core, &warning, sizeof warning, 0);
     return true;
 }
 
@@ -329,7 +336,10 @@ static bool answer_merge(struct wp_core *core, Wp__HomeMessage *message, Wp__Hom
     case WP__HOME_NOTICE__KIND__OVERDUE:
         return message->mine && flag_raise(&stat->overdue);
     case WP__HOME_NOTICE__KIND__DELAYED:
+        unopened_set(core, message, notice);
         return message->mine && flag_raise(&stat->delayed);
+    case WP__HOME_NOTICE__KIND__UNOPENED:
+        return unopened_set(core, message, notice);
     case WP__HOME_NOTICE__KIND__COVERED:
         return message->mine && cover_add(core, message, notice->name);
     case WP__HOME_NOTICE__KIND__DECLINED:
@@ -370,34 +380,9 @@ static bool notice_merge(struct wp_core *core, Wp__HomeMessage *message, Wp__Hom
     return answer_merge(core, message, notice) || changed;
 }
 
-bool wp_stat_event_merge(struct wp_core *core, Wp__HomeMessage *page, const Wp__HomeEvent *said)
-{
-    Wp__HomeEvent event = *said;
-    struct wp_assignment assignment;
-    bool is_own = strcmp(event.person, core->identity.user) == 0;
-    wp_assignment_get(core, page, &assignment);
-    bool is_put_away = is_own && event.kind >= WP_EVENT(DONE) && event.kind != WP_EVENT(ENDED) &&
-                       wp_assignment_is_forwarding(&assignment, event.person);
-    if (is_put_away && event.clock == event.time_ms * 1000) { /* This is "Done for me" of release 0.4.0. */
-        event.kind = WP_EVENT(HIDDEN);
-    }
-    if ((event.kind == WP_EVENT(HIDDEN) && !is_own) || !wp_event_add(core, page, &event)) {
-        return false;
-    }
-    wp_assignment_get(core, page, &assignment);
-    if (is_put_away || wp_assignment_state(&assignment, event.person) == WP_ASSIGNEE_DONE) {
-        wp_stat_done_set(core, page, event.person, event.time_ms, true);
-    }
-    return true;
-}
-
 static bool statement_merge(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeNotice *statement)
 {
     Wp__HomeStat *stat = message->stat;
-    if (statement->event) { /* It is about the message itself, even if that is a notice. */
-        return strcmp(statement->signed_for, message->from) == 0 &&
-               wp_stat_event_merge(core, message, statement->event);
-    }
     /* Somebody else may have given the id to a page of their own. */
     if (strcmp(statement->signed_for, wp_stat_reference(message).sender) != 0) {
         return false;
@@ -448,15 +433,16 @@ static void notice_save(struct wp_core *core, int64_t key, Wp__HomeNotice *notic
         !wp_stat_ensure(core, message)) {
         return;
     }
-    bool leaves = notice->event && wp_home_is_ended_by(message, notice);
-    if (leaves) {
-        wp_home_leave(core, key, message, true);
-        wp_message_change_quietly(core, &row, message);
+    bool has_changed;
+    if (notice->event) {
+        has_changed = wp_page_statement_merge(core, key, message, notice);
+    } else if (notice->signed_for[0]) {
+        has_changed = statement_merge(core, message, notice);
+    } else {
+        has_changed = notice_merge(core, message, notice);
     }
-    if (notice->signed_for[0] ? statement_merge(core, message, notice)
-                              : notice_merge(core, message, notice)) {
+    if (has_changed) {
         wp_stat_save(core, &row, message);
-        wp_page_people_verify(core, key, message);
     }
 }
 
@@ -467,7 +453,6 @@ static void notice_apply(struct wp_core *core, int64_t key, Wp__HomeNotice *noti
         wp_home_status_take(core, key, notice->status);
     } else {
         notice_save(core, key, notice);
-        wp_warning_take(core, key, notice);
     }
     wp_scope_end(core, outer);
 }
@@ -558,8 +543,7 @@ void wp_stat_notice(struct wp_core *core, const struct wp_connection_receipt *re
         [WP__HOME_NOTICE__KIND__RECALLED] = "recalled",
         [WP__HOME_NOTICE__KIND__CANCELLED] = "cancelled",
         [WP__HOME_NOTICE__KIND__REPLACED] = "replaced",
-        [WP__HOME_NOTICE__KIND__UNOPENED] = "unopened",
-        [WP__HOME_NOTICE__KIND__RETURNED] = "returned"};
+        [WP__HOME_NOTICE__KIND__UNOPENED] = "unopened"};
     Wp__HomeNotice notice = WP__HOME_NOTICE__INIT;
     notice.name = wp_address_copy(core, receipt->team ? WP_ADDRESS_TEAM : WP_ADDRESS_USER, receipt->person);
     notice.notice_only = receipt->notice_only;
@@ -934,7 +918,7 @@ int wp_stat_decline_request(struct wp_core *core, struct wp_request *request)
 static bool needs_call(const struct wp_row *row, const Wp__HomeMessage *message)
 {
     const Wp__HomeStat *stat = message->stat;
-    return message->mine && (has_failed(row) || message->n_events > 0 ||
+    return message->mine && (has_failed(row) || message->status || (stat && stat->unopened) ||
                                 (stat && (wp_stat_is_overdue(stat) || stat->delayed || stat->n_declines > 0 ||
                                              (stat->answer && stat->answer->notice_only))));
 }
@@ -944,13 +928,14 @@ int wp_stat_dismiss_request(struct wp_core *core, struct wp_request *request)
     struct wp_row row;
     Wp__HomeMessage *message = NULL;
     int error = requested_get(core, request, &row, &message);
-    bool was_warned =
-        !error && (wp_warnings_dismiss(message) || wp_page_has_only_added(message, core->identity.user) ||
-                      wp_page_has_alert(core, message));
+    bool was_warned = !error && wp_page_has_alert(core, message);
     if (error || !(was_warned || needs_call(&row, message)) || !wp_stat_ensure(core, message)) {
         return WP_REFUSE(request, error ? error : WP_E_NOT_FOUND, "there is no such overdue message");
     }
     message->stat->dismissed = true;
+    if (message->stat->unopened) {
+        message->stat->unopened->is_dismissed = true;
+    }
     return wp_stat_save(core, &row, message);
 }
 
@@ -1036,9 +1021,6 @@ static void close_confirm(struct wp_core *core, int64_t key, Wp__HomeMessage *me
     if (!stat->closed) {
         stat->closed = wp_arena_copy(core, &closed, sizeof closed, 0);
     }
-    for (size_t i = 0; i < stat->n_forwards; i++) {
-        wp_closure_send(core, message, stat->forwards[i]->name);
-    }
 }
 
 /* Records the cluster's answer in the message. */
@@ -1090,8 +1072,7 @@ static bool belongs(
 {
     if (list == AWAITING) {
         bool is_delayed = wp_stat_is_delayed(row, message) && !(has_failed(row) && message->stat->dismissed);
-        return wp_stat_awaits_answer(row, message) || is_delayed ||
-               wp_stat_awaits_reader(message, core->now_ms);
+        return wp_stat_awaits_answer(row, message) || is_delayed || wp_page_awaits_reader(core, message);
     }
     if (list == UNANSWERED) {
         return !message->recall && wp_time_distance_ms(core->now_ms, message->time_ms) < WP_PAGE_RECENT_MS;
@@ -1105,10 +1086,10 @@ static bool belongs(
     if (list == WARNED) {
         struct wp_work work;
         wp_work_get(core, row, message, &work);
-        return work.warning.kind != WP_WARNING_NONE && work.warning.kind != WP_WARNING_DECLINED;
+        return work.warning.kind != WP_WARNING_NONE;
     }
     if (list == TAKEN) {
-        return message->stat && message->stat->assigned;
+        return wp_home_work_get(core, NULL, message).is_own;
     }
     return message->stat && (list != DELAYED || wp_stat_is_delayed(row, message));
 }
@@ -1199,7 +1180,7 @@ void wp_stat_ring_again(struct wp_core *core, int64_t key)
         return;
     }
     bool is_awaited = wp_stat_can_acknowledge(message) && !wp_stat_is_set_aside(message->stat);
-    if (!is_awaited && !rings_as_forward(core, message)) {
+    if (!is_awaited && !wp_home_work_get(core, NULL, message).is_forwarded_stat) {
         return;
     }
     json_t *shown = wp_message_json(core, &row, message);

@@ -46,8 +46,6 @@ bool wp_stat_notice_find(
     struct wp_core *core, const Wp__HomeMessage *text, struct wp_row *ret_row, Wp__HomeMessage **ret_notice);
 /* Updates the lists of open pages for the new message `key`. `page` is that of its thread, or 0. */
 void wp_stat_stored(struct wp_core *core, int64_t key, int64_t page, const Wp__HomeMessage *message);
-/* Adds a statement's event to a page that has a `stat`. Returns whether the caller has to save the page. */
-bool wp_stat_event_merge(struct wp_core *core, Wp__HomeMessage *page, const Wp__HomeEvent *said);
 /* This user answers a STAT that they can acknowledge. */
 [[nodiscard]] int wp_stat_acknowledge(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message);
 [[nodiscard]] int wp_stat_decline(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message);

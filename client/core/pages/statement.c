@@ -6,10 +6,8 @@
 
 #include "base/assert.h"
 #include "client/core/history/messages.h"
-#include "client/core/history/thread.h"
 #include "client/core/outbox/outbox.h"
 #include "client/core/pages/stat.h"
-#include "client/core/status/homeless/event_log.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
@@ -70,111 +68,24 @@ void wp_closure_replay(struct wp_core *core, const Wp__HomeMessage *page, const 
     statement_queue(core, page, WP__ANSWER__KIND__CLOSED, person, true);
 }
 
-void wp_closure_send(struct wp_core *core, const Wp__HomeMessage *page, const char *person)
-{
-    WP_ASSERT(page->mine && page->stat);
-    if (page->stat->closed && page->stat->closed->by_sender && !wp_stat_is_taken(page->stat)) {
-        wp_statement_send(core, page, WP__ANSWER__KIND__CLOSED, person);
-    }
-}
-
 static const struct {
     Wp__HomeEvent__Kind event;
     Wp__Answer__Kind answer;
 } event_kinds[] = {
-    {WP_EVENT(TAKEN), WP__ANSWER__KIND__ACCEPTED},
-    {WP_EVENT(DONE), WP__ANSWER__KIND__DONE},
-    {WP_EVENT(ENDED), WP__ANSWER__KIND__ENDED},
-    {WP_EVENT(HIDDEN), WP__ANSWER__KIND__HIDDEN},
+    {WP__HOME_EVENT__KIND__TAKEN, WP__ANSWER__KIND__ACCEPTED},
+    {WP__HOME_EVENT__KIND__DONE, WP__ANSWER__KIND__DONE},
+    {WP__HOME_EVENT__KIND__ENDED, WP__ANSWER__KIND__ENDED},
+    {WP__HOME_EVENT__KIND__HIDDEN, WP__ANSWER__KIND__HIDDEN},
 };
 
-void wp_event_send(struct wp_core *core, int64_t key, const Wp__HomeMessage *page, const Wp__HomeEvent *event,
-    const char *person)
-{
-    Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
-    Wp__Letter letter = WP__LETTER__INIT;
-    Wp__Answer answer = WP__ANSWER__INIT;
-    Wp__Reference reference = wp_message_reference(page);
-    for (size_t i = 0; i < sizeof event_kinds / sizeof event_kinds[0]; i++) {
-        if (event_kinds[i].event == event->kind) {
-            answer.kind = event_kinds[i].answer;
-        }
-    }
-    WP_ASSERT(answer.kind != WP__ANSWER__KIND__TAKEN); /* The other events travel as replies. */
-    answer.page = &reference;
-    answer.clock = event->clock;
-    answer.unseen_from = event->unseen_from;
-    answer.as_cover = event->is_successors;
-    outgoing.to = wp_lend_text(person);
-    outgoing.answers = strcmp(person, core->identity.user) != 0 ? key : 0;
-    letter.kind = WP__LETTER__KIND__ANSWER;
-    letter.answer = &answer;
-    letter.read = &reference.id;
-    letter.n_read = 1;
-    letter.written_ms = event->time_ms;
-    (void)wp_outbox_add(core, &outgoing, &letter);
-}
-
-/* An answer to a text that is not verified says nothing about the real one, which may have the same id. So
- * the page's sender does not hear of it. */
-void wp_event_announce(
-    struct wp_core *core, int64_t key, Wp__HomeMessage *page, const Wp__HomeEvent *event, bool is_untaken)
-{
-    struct wp_thread thread;
-    struct wp_people people = {0};
-    wp_thread_load(core, key, page, &thread);
-    wp_thread_people(core, &thread, &people);
-    for (size_t i = 0; is_untaken && i < page->n_planned; i++) {
-        wp_people_add(core, &people, page->planned[i]);
-    }
-    for (size_t i = 0; i < people.count; i++) {
-        if (strcmp(people.names[i], page->from) != 0 || !wp_message_unauthenticated(core, page)) {
-            wp_event_send(core, key, page, event, people.names[i]);
-        }
-    }
-    for (size_t i = 0; is_untaken && i < page->n_people && i < WP_PEOPLE_SHOWN; i++) {
-        if (!wp_names_have(people.names, people.count, page->people[i]->person)) {
-            wp_event_send(core, key, page, event, page->people[i]->person);
-        }
-    }
-}
-
-void wp_event_foresee(struct wp_core *core, Wp__HomeMessage *page, Wp__HomeEvent__Kind kind)
-{
-    Wp__HomeEvent event = WP__HOME_EVENT__INIT;
-    event.kind = kind;
-    event.person = wp_lend_text(core->identity.user);
-    event.clock = wp_event_clock_next(page);
-    event.time_ms = core->now_ms;
-    event.is_acted = true;
-    if (!wp_stat_ensure(core, page)) {
-        return;
-    }
-    if (!page->status) {
-        wp_event_add(core, page, &event);
-    }
-    if (kind == WP_EVENT(DONE)) {
-        wp_stat_done_set(core, page, event.person, event.time_ms, true);
-    }
-}
-
 /* NULL if the answer is no event, or not this person's to give. */
-static Wp__HomeEvent *event_read(
-    struct wp_core *core, const char *person, const Wp__Answer *answer, uint64_t time_ms)
+static Wp__HomeEvent *event_read(struct wp_core *core, const char *person, const Wp__Answer *answer)
 {
     Wp__HomeEvent event = WP__HOME_EVENT__INIT;
-    event.person = wp_lend_text(person);
-    event.time_ms = time_ms;
-    event.clock = answer->clock;
-    event.unseen_from = answer->unseen_from;
-    event.is_successors = answer->as_cover;
-    if (!wp_event_clock_is_plausible(core, event.clock)) {
-        event.clock = time_ms * 1000;
-    }
     for (size_t i = 0; i < sizeof event_kinds / sizeof event_kinds[0]; i++) {
         event.kind = event_kinds[i].event;
         if (event_kinds[i].answer == answer->kind &&
-            (event.kind == WP_EVENT(ENDED)) == (strcmp(person, answer->page->sender) == 0)) {
+            (event.kind == WP__HOME_EVENT__KIND__ENDED) == (strcmp(person, answer->page->sender) == 0)) {
             return wp_arena_copy(core, &event, sizeof event, 0);
         }
     }
@@ -208,7 +119,7 @@ bool wp_statement_read(struct wp_core *core, const char *person, const Wp__Lette
         break;
     default:
         notice.kind = NOTICE(EVENT);
-        notice.event = event_read(core, person, answer, time_ms);
+        notice.event = event_read(core, person, answer);
         if (!notice.event) {
             return false;
         }
@@ -251,17 +162,4 @@ bool wp_statement_counts(
         statement->kind = NOTICE(BY_COVER);
     }
     return true;
-}
-
-void wp_stat_done_set(
-    struct wp_core *core, Wp__HomeMessage *page, const char *person, uint64_t time_ms, bool is_verified)
-{
-    Wp__HomeNotice done = WP__HOME_NOTICE__INIT;
-    done.kind = WP__HOME_NOTICE__KIND__DONE;
-    done.name = wp_lend_text(person);
-    done.time_ms = time_ms;
-    if (is_verified) {
-        done.signed_for = page->from;
-    }
-    page->stat->done = wp_arena_copy(core, &done, sizeof done, 0);
 }

@@ -10,25 +10,11 @@
 
 /* The STAT that a message is, or that it is the cluster's notice about. It borrows from the message. */
 Wp__Reference wp_stat_reference(const Wp__HomeMessage *message);
-/* Sets the released member `done` of a page that has a `stat`. It borrows `person`. */
-void wp_stat_done_set(
-    struct wp_core *core, Wp__HomeMessage *page, const char *person, uint64_t time_ms, bool is_verified);
 /* Queues a statement about a STAT for one person, who may be this user. Only CLOSED is about their own. */
 void wp_statement_send(
     struct wp_core *core, const Wp__HomeMessage *message, Wp__Answer__Kind kind, const char *person);
-/* If this user has closed their page, tells a person who was forwarded it. The cluster does not know them. */
-void wp_closure_send(struct wp_core *core, const Wp__HomeMessage *page, const char *person);
 /* Says that this user's page is closed, ahead of the replay that has just been queued for the person. */
 void wp_closure_replay(struct wp_core *core, const Wp__HomeMessage *page, const char *person);
-/* Queues this user's event on the page `key` for one person, who may be this user (assignment.h). */
-void wp_event_send(struct wp_core *core, int64_t key, const Wp__HomeMessage *page, const Wp__HomeEvent *event,
-    const char *person);
-/* The same for everybody else on the page. With `is_untaken`, also for those who may yet get this user's
- * page. */
-void wp_event_announce(
-    struct wp_core *core, int64_t key, Wp__HomeMessage *page, const Wp__HomeEvent *event, bool is_untaken);
-/* Shows an act of this user's before a status confirms it. The caller saves the page. */
-void wp_event_foresee(struct wp_core *core, Wp__HomeMessage *page, Wp__HomeEvent__Kind kind);
 /* Turns the signed letter of `person` into a notice, which borrows from both. False: it is no statement. */
 bool wp_statement_read(struct wp_core *core, const char *person, const Wp__Letter *letter, uint64_t time_ms,
     Wp__HomeNotice *ret_notice);

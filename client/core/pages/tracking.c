@@ -11,7 +11,6 @@
 #include "client/core/pages/stat.h"
 #include "client/core/state/questions.h"
 #include "client/core/status/home_status.h"
-#include "client/core/status/homeless/event_log.h"
 #include "client/core/status/proof.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
@@ -140,7 +139,7 @@ bool wp_track_taken(struct wp_core *core, const Wp__HomeMessage *page)
         return false;
     }
     bool is_cover = page->stat && page->stat->cover_sender[0];
-    if (page->passed_by[0] && !is_cover && wp_page_has_only_added(page, core->identity.user)) {
+    if (page->passed_by[0] && !is_cover && wp_page_side(core, page) == WP_SIDE_ASKER) {
         wp_stat_answer_queue(core, WP_STAT_DECLINE, page); /* This ends only the forward. */
         return false;
     }
@@ -191,12 +190,5 @@ void wp_track_again(struct wp_core *core, const struct wp_row *row, const Wp__Ho
 {
     if (row->state == WP__HOME_STATE__HOME_SEEN) {
         wp_track_opened(core, row, message);
-    }
-    for (size_t i = 0; i < message->n_events; i++) {
-        const Wp__HomeEvent *event = message->events[i];
-        if (event->kind == WP_EVENT(TAKEN) && strcmp(event->person, core->identity.user) == 0) {
-            wp_track_taken(core, message);
-            return;
-        }
     }
 }

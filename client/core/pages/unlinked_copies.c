@@ -81,7 +81,7 @@ void wp_unlinked_copies_for_taker(struct wp_core *core, int64_t key, const char 
     }
     const Wp__HomeStat *stat = page->stat;
     if (!stat || stat->n_takers == 0 || strcmp(stat->takers[0]->name, person) != 0 || stat->closed ||
-        stat->done || strcmp(person, core->identity.user) == 0 || !wp_copies_is_recent(core, page)) {
+        strcmp(person, core->identity.user) == 0 || !wp_copies_is_recent(core, page)) {
         return;
     }
     /* Every member of a team would send the same. */

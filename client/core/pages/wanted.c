@@ -9,6 +9,7 @@
  *   4. The person may have lost the page since the request was made. So nothing leaves before the page's list
  *      has been fetched again. A STAT's text must not depend on that, so the wait is short. */
 #include "client/core/pages/wanted.h"
+#include "client/core/history/lists.h"
 
 #include <string.h>
 #include <sys/param.h>
@@ -23,7 +24,6 @@
 #include "client/core/pages/stat.h"
 #include "client/core/state/questions.h"
 #include "client/core/status/home_status.h"
-#include "client/core/status/homeless/event_log.h"
 #include "client/core/status/link_status.h"
 #include "client/core/status/proof.h"
 #include "client/core/status/stat_status.h"
@@ -47,15 +47,24 @@ struct request {
 };
 
 /* The status is the cluster's word, so a signed follow-up has to confirm that the page was asked again. */
-static bool is_asked_again(const struct wp_core *core, const Wp__HomeMessage *page)
+static bool is_asked_again(struct wp_core *core, int64_t key, const Wp__HomeMessage *page)
 {
     struct wp_page_status_buffer buffer;
-    bool has_follow_up = false;
-    for (size_t i = 0; i < page->n_events; i++) {
-        has_follow_up = has_follow_up || page->events[i]->kind == WP_EVENT(FOLLOWED_UP);
+    struct wp_scan scan = wp_list_scan(-key);
+    bool found = false;
+    if (!page->status || !wp_page_status_follows_role(wp_home_status_get(core, page, &buffer))) {
+        return false;
     }
-    return has_follow_up && wp_home_status_get(core, page, &buffer) &&
-           wp_page_status_follows_role(&buffer.status);
+    for (int64_t next; !found && (next = wp_list_next(core, &scan));) {
+        struct wp_row row;
+        Wp__HomeMessage *reply;
+        const struct wp_arena outer = wp_scope_begin(core);
+        found = wp_message_get(core, next, &row, &reply) == WP_OK && wp_message_is_follow_up(reply) &&
+                reply->sealing == WP__SEALING__DEVICE && !reply->recall &&
+                strcmp(reply->from, page->from) == 0;
+        wp_scope_end(core, outer);
+    }
+    return found;
 }
 
 static bool is_unanswered(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *page)
@@ -69,7 +78,7 @@ static bool is_unanswered(struct wp_core *core, const struct wp_row *row, const 
     bool is_roles = page->status && wp_address_parse(page->status->address).kind == WP_ADDRESS_ROLE;
     bool was_paged = !page->passed_by[0] &&
                      (page->lane == WP__LANE__URGENT || page->as_page || is_roles || !page->is_page);
-    bool is_waiting = (!work.is_finished && !work.assignment.was_taken) || is_asked_again(core, page);
+    bool is_waiting = (!work.is_finished && !work.was_taken) || is_asked_again(core, row->key, page);
     return was_paged && is_waiting && wp_copies_is_recent(core, page);
 }
 
@@ -94,8 +103,8 @@ static bool is_party_to(const Wp__HomeMessage *page, const char *person)
         found = strcmp(statement->name, person) == 0 && statement->kind != WP__HOME_NOTICE__KIND__DECLINED &&
                 !statement->notice_only;
     }
-    for (size_t i = 0; i < page->n_events && !found; i++) {
-        found = page->events[i]->kind == WP_EVENT(TAKEN) && strcmp(page->events[i]->person, person) == 0;
+    for (size_t i = 0; page->status && i < page->status->n_parts && !found; i++) {
+        found = page->proven >> i & 1 && strcmp(page->status->parts[i]->name, person) == 0;
     }
     return found;
 }

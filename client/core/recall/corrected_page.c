@@ -17,7 +17,6 @@
 #include "client/core/pages/outcome.h"
 #include "client/core/pages/tracking.h"
 #include "client/core/recall/recall.h"
-#include "client/core/status/assignment.h"
 #include "client/core/status/home_status.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
@@ -34,15 +33,12 @@ static bool is_addressee(const Wp__HomeMessage *page, const char *person)
 }
 
 /* Whether one of the old page's people may be acting on it. A former holder who never opened it is not. */
-static bool may_act(const struct wp_row *row, const Wp__HomeMessage *old,
-    const struct wp_assignment *assignment, const char *person)
+static bool may_act(const struct wp_row *row, const Wp__HomeMessage *old, const struct wp_page_status *status,
+    const char *person)
 {
-    enum wp_assignee_state state = wp_assignment_state(assignment, person);
-    if (wp_assignment_is_added(assignment, person)) {
-        return false;
-    }
-    if (state != WP_ASSIGNEE_NONE) {
-        return state >= WP_ASSIGNEE_ASKED && state <= WP_ASSIGNEE_DONE;
+    const struct wp_page_part *part = wp_part_find(status, person);
+    if (part && wp_part_is_named(status, part)) {
+        return part->side == WP_SIDE_ANSWERER && wp_part_is_engaged(status, part);
     }
     return !wp_message_had(old, person) || wp_outcome_of(row, old, person) == WP__HOME_STATE__HOME_READ;
 }
@@ -63,7 +59,7 @@ static void readers_serve(
 {
     struct wp_thread thread;
     struct wp_people people = {0};
-    struct wp_assignment assignment;
+    struct wp_page_status_buffer buffer;
     wp_thread_load(core, row->key, old, &thread);
     wp_thread_people(core, &thread, &people);
     for (size_t i = 0; old->corrects && i < old->n_copies;
@@ -72,11 +68,11 @@ static void readers_serve(
             wp_people_add(core, &people, old->copies[i]->person);
         }
     }
-    wp_assignment_get(core, old, &assignment);
+    const struct wp_page_status *status = wp_home_status_get(core, old, &buffer);
     Wp__Lane lane = copy_lane(correction->page, old);
     for (size_t i = 0; i < people.count; i++) {
         struct wp_copy_order order = {.person = people.names[i], .lane = lane, .lacks_all = true};
-        if (is_addressee(correction->page, order.person) || !may_act(row, old, &assignment, order.person)) {
+        if (is_addressee(correction->page, order.person) || !may_act(row, old, status, order.person)) {
             continue;
         }
         wp_copies_queue(core, &order, correction);

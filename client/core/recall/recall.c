@@ -30,7 +30,6 @@
 #include "client/core/recall/recall_outcome.h"
 #include "client/core/state/effects.h"
 #include "client/core/status/home_status.h"
-#include "client/core/status/homeless/event_log.h"
 #include "client/core/status/recall_status.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/thread_status.h"
@@ -189,10 +188,8 @@ static bool letter_queue(
         letter.outline = &outline;
     }
     Wp__Answer taken = WP__ANSWER__INIT;
-    struct wp_assignment assignment;
-    wp_assignment_get(core, message, &assignment);
     bool may_be_order = message->page_key != 0 && !letter.thread;
-    bool is_taken = assignment.was_taken || wp_assignment_find(&assignment, WP_ASSIGNEE_TAKEN);
+    bool is_taken = wp_home_work_get(core, NULL, message).was_taken;
     /* Somebody may be on the way, so it wakes the phone. */
     if (is_taken || may_be_order || needs_confirming(core, key, message)) {
         letter.answer = &taken;
@@ -275,14 +272,12 @@ static void people_complete(struct wp_core *core, int64_t key, Wp__HomeMessage *
     /* Other devices pass messages on to a page's takers and a forward's readers, and may be off or erased. */
     struct wp_thread thread;
     wp_thread_load(core, key, message, &thread);
-    struct wp_assignment assignment;
-    wp_assignment_get(core, thread.page, &assignment);
-    for (size_t i = 0; i < assignment.count; i++) {
-        const char *reader = assignment.people[i].person;
-        enum wp_assignee_state state = assignment.people[i].state;
-        bool has_taken = state == WP_ASSIGNEE_TAKEN || state == WP_ASSIGNEE_DONE ||
-                         wp_stat_has_taker(thread.page->stat, reader);
-        if ((has_taken || wp_page_was_forwarded_to(thread.page, reader)) &&
+    struct wp_page_status_buffer buffer;
+    const struct wp_page_status *status = wp_home_status_get(core, thread.page, &buffer);
+    for (const struct wp_page_part *part = status->parts; part < status->parts + status->part_count; part++) {
+        const char *reader = part->name;
+        if (wp_part_is_named(status, part) &&
+            (part->has_taken || part->state == WP_PART_DONE || part->due_ms != 0) &&
             strcmp(reader, core->identity.user) != 0 && !wp_message_had(message, reader) &&
             (person = wp_message_person(core, message, reader, &room))) {
             person->recall_resent = person->again = true;
@@ -318,12 +313,6 @@ static void advance(struct wp_core *core, int64_t key)
     if (wp_message_owes_recalls(message)) {
         wp_copies_recall(core, message);
         wp_row_save(core, WP_TABLE_MESSAGES, &row, &message->base, wp_slice(NULL, 0));
-    }
-    struct wp_row page_row;
-    Wp__HomeMessage *page;
-    if (wp_message_get(core, message->page_key, &page_row, &page) == WP_OK &&
-        wp_events_revoke(core, page, key, message)) {
-        wp_message_change(core, &page_row, page, wp_slice(NULL, 0));
     }
     if (wp_forward_is_void(message, NULL)) {
         wp_forward_undo(core, key, message);

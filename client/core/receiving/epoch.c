@@ -209,7 +209,7 @@ static void history_replay(struct wp_core *core, uint32_t ttl_default_s)
     int64_t open = wp_store_count(core->store, WP_TABLE_MESSAGES, WP__HOME_STATE__HOME_SENT, NULL);
     for (Wp__HomeMessage *message; (message = head_next(core, &scan, &wp__home_message__descriptor, &row));) {
         if (message->status) { /* The home may have lost what that status says. */
-            wp_home_leave(core, row.key, message, true);
+            wp_page_untrack(core, row.key, message);
             wp_message_change_quietly(core, &row, message);
         }
         wp_recall_repeat(core, &row, message);

@@ -16,41 +16,39 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/try.h"
-#include "client/core/pages/pagers.h"
-#include "client/core/status/assignment.h"
-#include "client/core/keys/contacts.h"
-#include "client/core/pages/unlinked_copies.h"
-#include "client/core/outbox/link_queue.h"
-#include "client/core/pages/wanted.h"
-#include "client/core/state/effects.h"
-#include "client/core/pages/correction.h"
-#include "client/core/pages/following.h"
-#include "client/core/pages/forwards.h"
-#include "client/core/pages/tracking.h"
-#include "client/core/pages/warnings.h"
 #include "client/core/directory/group_sync.h"
-#include "client/core/pages/merge.h"
-#include "client/core/pages/missing_link.h"
 #include "client/core/history/messages.h"
 #include "client/core/history/order.h"
 #include "client/core/history/original.h"
-#include "client/core/history/preferences.h"
-#include "client/core/outbox/outbox.h"
-#include "client/core/outbox/reactions.h"
-#include "client/core/pages/outcome.h"
-#include "client/core/pages/passed.h"
 #include "client/core/history/photos.h"
-#include "client/core/recall/recall.h"
-#include "client/core/recall/recall_outcome.h"
-#include "client/core/keys/released.h"
-#include "client/core/receiving/restore_check.h"
-#include "client/core/receiving/role_messages.h"
+#include "client/core/history/preferences.h"
 #include "client/core/history/reports.h"
 #include "client/core/history/sequence.h"
+#include "client/core/keys/contacts.h"
+#include "client/core/keys/released.h"
+#include "client/core/outbox/link_queue.h"
+#include "client/core/outbox/outbox.h"
+#include "client/core/outbox/reactions.h"
+#include "client/core/pages/correction.h"
+#include "client/core/pages/following.h"
+#include "client/core/pages/forwards.h"
+#include "client/core/pages/merge.h"
+#include "client/core/pages/missing_link.h"
+#include "client/core/pages/outcome.h"
+#include "client/core/pages/pagers.h"
+#include "client/core/pages/passed.h"
 #include "client/core/pages/relief.h"
 #include "client/core/pages/stat.h"
 #include "client/core/pages/stat_raise.h"
 #include "client/core/pages/statement.h"
+#include "client/core/pages/tracking.h"
+#include "client/core/pages/unlinked_copies.h"
+#include "client/core/pages/wanted.h"
+#include "client/core/recall/recall.h"
+#include "client/core/recall/recall_outcome.h"
+#include "client/core/receiving/restore_check.h"
+#include "client/core/receiving/role_messages.h"
+#include "client/core/state/effects.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
 #include "proto/group_id.h"
@@ -229,13 +227,15 @@ static void direct_recorded(
 
 static void text_take(struct wp_core *core, const struct incoming *in, const Wp__Letter *letter);
 
-/* History has a recall in the place of its message. If the user had read that, it is rebuilt without its text, so
- * that it has its replies and answers, and the user learns that a page which they took no longer stands. */
+/* History has a recall in the place of its message. If the user had read that, it is rebuilt without its
+ * text, so that it has its replies and answers, and the user learns that a page which they took no longer
+ * stands. */
 static void outline_take(struct wp_core *core, const struct incoming *recall, const Wp__Letter *letter)
 {
     const struct wp_slice id = wp_binary_slice(letter->id);
     if (!core->is_replaying || !letter->outline || letter->outline->recall || id.size != WP_UUID_SIZE ||
-        (unsigned)letter->outline->lane > WP__LANE__STAT || wp_order_arrival(core, READ_EARLIER, id) == WP_ARRIVAL_NONE ||
+        (unsigned)letter->outline->lane > WP__LANE__STAT ||
+        wp_order_arrival(core, READ_EARLIER, id) == WP_ARRIVAL_NONE ||
         wp_order_arrival(core, recall->sender, id) != WP_ARRIVAL_NONE) {
         return;
     }
@@ -374,7 +374,8 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
         message.stat->had_earlier = in->message->cover.is_later;
     }
     message.has_climbed = in->released && !in->linked && message.lane == WP__LANE__URGENT &&
-                          in->sealing == WP__SEALING__DEVICE && !in->message->cover.followed && !message.unreached;
+                          in->sealing == WP__SEALING__DEVICE && !in->message->cover.followed &&
+                          !message.unreached;
     if (again) {
         wp_stat_closure_prepare(core, &message);
     }
@@ -414,8 +415,11 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     if (is_new && page != 0) {
         wp_unlinked_copies_for_covers(core, page);
     }
-    bool follows_role = message.thread && message.thread->page && wp_address_parse(message.addressed).kind == WP_ADDRESS_ROLE;
-    if (is_new && !in->linked && message.lacks_page && (wp_message_is_listed(&message) || follows_role || wp_message_is_follow_up(&message))) { /* A resend brings the page. */
+    bool follows_role =
+        message.thread && message.thread->page && wp_address_parse(message.addressed).kind == WP_ADDRESS_ROLE;
+    if (is_new && !in->linked && message.lacks_page &&
+        (wp_message_is_listed(&message) || follows_role ||
+            wp_message_is_follow_up(&message))) { /* A resend brings the page. */
         resend_ask(core, in->sender, message.id, "");
     }
     wp_role_service_tell(core, &message);
@@ -431,7 +435,8 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
         if (is_new && !wp_message_unauthenticated(core, &message)) {
             wp_notices_replace(core, key);
         }
-    } else if (in->sealing != WP__SEALING__DEVICE || in->linked || wp_message_is_page(&message)) { /* It may have ended already. */
+    } else if (in->sealing != WP__SEALING__DEVICE || in->linked ||
+               wp_message_is_page(&message)) { /* It may have ended already. */
         wp_stat_catch_up(core, key, wp_binary_slice(message.id));
     }
 }
@@ -553,9 +558,12 @@ static void unproven_read_take(struct wp_core *core, const Wp__Letter *letter)
         Wp__HomeMessage *message;
         char person[WP_NAME_SIZE_MAX + 1];
         struct wp_slice id = wp_binary_slice(letter->read_unproven[i]);
-        if (id.size == WP_UUID_SIZE && wp_message_find(core, letter->to, id, &row, &message, person) == WP_OK &&
-            row.state == WP__HOME_STATE__HOME_NEW && (message->lost || wp_message_unauthenticated(core, message) ||
-                (core->is_replaying && message->lacks_page))) { /* replay_review.c has shown a notice in its place. */
+        if (id.size == WP_UUID_SIZE &&
+            wp_message_find(core, letter->to, id, &row, &message, person) == WP_OK &&
+            row.state == WP__HOME_STATE__HOME_NEW &&
+            (message->lost || wp_message_unauthenticated(core, message) ||
+                (core->is_replaying &&
+                    message->lacks_page))) { /* replay_review.c has shown a notice in its place. */
             seen_elsewhere(core, &row, message);
         }
     }
@@ -574,11 +582,10 @@ static void read_take(struct wp_core *core, const struct incoming *in, const Wp_
         char person[WP_NAME_SIZE_MAX + 1];
         struct wp_slice id = wp_binary_slice(letter->read[i]);
         if (id.size == WP_UUID_SIZE && !own) {
-            wp_outcome_add(core, id, in->sender, WP__HOME_STATE__HOME_READ, WP_OK, written_of(letter, core->now_ms));
-            wp_forward_confirm(core, id, in->sender);
+            wp_outcome_add(
+                core, id, in->sender, WP__HOME_STATE__HOME_READ, WP_OK, written_of(letter, core->now_ms));
             wp_link_read_note(core, id, in->sender);
             wp_unlinked_copies_for_viewer(core, id, in->sender);
-            wp_warning_read_note(core, id, in->sender);
         } else if (id.size == WP_UUID_SIZE &&
                    wp_message_find(core, letter->to, id, &row, &message, person) == WP_OK &&
                    row.state == WP__HOME_STATE__HOME_NEW) {
@@ -597,7 +604,8 @@ static void read_take(struct wp_core *core, const struct incoming *in, const Wp_
 static void answer_take(struct wp_core *core, const struct incoming *in, const Wp__Letter *letter)
 {
     Wp__HomeNotice statement;
-    if (wp_proof_is_strong(in->unsealed.proof) && wp_statement_read(core, in->sender, letter, written_of(letter, core->now_ms), &statement)) {
+    if (wp_proof_is_strong(in->unsealed.proof) &&
+        wp_statement_read(core, in->sender, letter, written_of(letter, core->now_ms), &statement)) {
         wp_stat_notice_take(core, wp_binary_slice(letter->answer->page->id), &statement);
         wp_wanted_review(core);
         struct wp_row row;
@@ -639,7 +647,8 @@ static void confirm_take(struct wp_core *core, const struct incoming *in, const 
         /* A role's new holder can be faster than the notice that names them. */
         bool may_hold = message->thread && wp_message_address(message).kind == WP_ADDRESS_ROLE &&
                         wp_message_plans_for(message, in->sender);
-        if ((may_hold || wp_message_had(message, in->sender)) && strcmp(message->from_device, core->identity.device) == 0) {
+        if ((may_hold || wp_message_had(message, in->sender)) &&
+            strcmp(message->from_device, core->identity.device) == 0) {
             size_t room = 0;
             (void)wp_message_again(core, &row, message, in->sender, &room);
         }
@@ -658,8 +667,8 @@ static void unreadable_take(struct wp_core *core, struct incoming *in)
     session_mend(core, in);
 }
 
-/* A message that only a removed device could decrypt, and that nobody will resend unasked: an integration's, or
- * one in the history. It has not arrived, so it can still be sent under the same id. */
+/* A message that only a removed device could decrypt, and that nobody will resend unasked: an integration's,
+ * or one in the history. It has not arrived, so it can still be sent under the same id. */
 static void lost_take(struct wp_core *core, struct incoming *in)
 {
     char text[2 * WP_NAME_SIZE_MAX + 160];
@@ -787,7 +796,8 @@ static bool link_take(struct wp_core *core, const struct wp_connection_message *
 
 void wp_inbox_take(struct wp_core *core, const struct wp_connection_message *message)
 {
-    struct incoming in = {.message = message, .id = wp_slice(message->id, WP_UUID_SIZE), .lane = message->lane};
+    struct incoming in = {
+        .message = message, .id = wp_slice(message->id, WP_UUID_SIZE), .lane = message->lane};
     wp_effect_acknowledge(core, message->packet_id);
     if (!message->has_id || !name_take(message->sender, in.sender) ||
         !name_take(message->sender_device, in.device) ||
@@ -807,7 +817,8 @@ void wp_inbox_take(struct wp_core *core, const struct wp_connection_message *mes
         direct_recorded(core, in.sender, in.id, message->accepted_ms);
         return;
     }
-    if (earlier == WP_ARRIVAL_NONE && (wp_unreached_mark(core, message) || wp_following_absorb(core, message))) {
+    if (earlier == WP_ARRIVAL_NONE &&
+        (wp_unreached_mark(core, message) || wp_following_absorb(core, message))) {
         wp_order_arrived(core, in.sender, in.id, in.sealing);
         return;
     }

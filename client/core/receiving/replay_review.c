@@ -33,11 +33,9 @@ static bool replayed_next(
 static bool was_done_by_others(const struct wp_core *core, const Wp__HomeMessage *page)
 {
     struct wp_page_status_buffer buffer;
-    if (!wp_home_status_get(core, page, &buffer)) {
-        return false;
-    }
-    const struct wp_page_part *part = wp_part_of(&buffer.status, core->identity.user);
-    if (!part || part->time_ms >= core->replay.until_ms) {
+    const struct wp_page_part *part =
+        wp_part_of(wp_home_status_get(core, page, &buffer), core->identity.user);
+    if (!page->status || !part || part->time_ms >= core->replay.until_ms) {
         return false;
     }
     if (part == wp_part_of_team(&buffer.status)) {

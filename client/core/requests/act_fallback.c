@@ -75,7 +75,7 @@ static bool act_fall_back(struct wp_core *core, int64_t key)
     if (has_text) {
         text_send(core, key, queued, page->time_ms);
     }
-    if (!page->is_homeless) {
+    if (!page->is_untracked) {
         return true; /* It was withdrawn. Finishing it now would confirm that unseen. */
     }
     if (kind == WP__ACT__KIND__OPEN) {

@@ -1,6 +1,8 @@
 /* The sentences are chosen from the message's JSON (docs/reference/agent-messages.md), so that each fact
  * which a program can see is one row here. */
 #include "client/core/requests/details.h"
+#include "client/core/history/lists.h"
+#include "client/core/status/home_status.h"
 
 #include <string.h>
 
@@ -11,7 +13,6 @@
 #include "client/core/pages/page_people.h"
 #include "client/core/people/names.h"
 #include "client/core/requests/reply.h"
-#include "client/core/status/homeless/event_log.h"
 #include "client/core/status/link_status.h"
 #include "client/core/status/proof.h"
 #include "client/core/status/role_status.h"
@@ -35,7 +36,7 @@ static const struct fact {
         {"people", "state", "expired", "% did not collect it in time."},
         {"", "delayed", NULL, "It has not reached anybody's phone in time."},
         {"unopened", "!follow_up", NULL, "% has not opened it in time."},
-        {"unopened", "follow_up", NULL, "% has not opened your Urgent text in time."},
+        {"unopened", "follow_up", NULL, "% has not opened or answered your Urgent text in time."},
         {"returned", "time", NULL, "% has not taken over in time, but still can."},
         {"", "overdue", NULL, "Nobody has taken it."},
         {"overdue", "restored", NULL, "After an outage, it may no longer go on to a cover."},
@@ -354,14 +355,48 @@ static void list_describe(struct wp_core *core, const json_t *list, bool is_awai
     }
 }
 
-static json_t *history_json(struct wp_core *core, const Wp__HomeMessage *message, const json_t *shown)
+/* A STAT's notices have named its takers and decliners already. */
+static void parts_describe(struct wp_core *core, const Wp__HomeMessage *page, json_t *out)
 {
-    static const char *const deeds[] = {[WP_EVENT(TAKEN)] = "took it",
-        [WP_EVENT(DECLINED)] = "can't take it",
-        [WP_EVENT(DONE)] = "finished",
-        [WP_EVENT(FORWARDED)] = "forwarded it to ",
-        [WP_EVENT(ENDED)] = "ended it",
-        [WP_EVENT(FOLLOWED_UP)] = "followed up"};
+    struct wp_page_status_buffer buffer;
+    const struct wp_page_status *status = wp_home_status_get(core, page, &buffer);
+    for (const struct wp_page_part *part = status->parts; part < status->parts + status->part_count; part++) {
+        const char *deed = NULL;
+        if (part->state == WP_PART_DONE && part->has_taken && part->ended_at == 0) {
+            deed = "finished";
+        } else if (part->state == WP_PART_TAKEN && part->has_taken &&
+                   !wp_stat_has_taker(page->stat, part->name)) {
+            deed = "took it";
+        }
+        if (deed && part->side == WP_SIDE_ANSWERER) {
+            history_add(out, json_sprintf("%s %s", wp_display_name(core, part->name), deed), part->time_ms);
+        }
+    }
+}
+
+static void reply_describe(struct wp_core *core, const Wp__HomeMessage *reply, json_t *out)
+{
+    const char *deed = NULL, *reader = "";
+    if (!reply->thread || reply->recall || reply->sealing != WP__SEALING__DEVICE) {
+        return;
+    }
+    if (reply->thread->n_newcomers > 0 && !wp_forward_is_void(reply, NULL)) {
+        deed = "forwarded it to ";
+        reader = wp_display_name(core, reply->thread->newcomers[0]);
+    } else if (reply->thread->effect == WP__THREAD__EFFECT__DECLINES) {
+        deed = "can't take it";
+    } else if (wp_message_is_follow_up(reply)) {
+        deed = "followed up";
+    }
+    if (deed) {
+        history_add(out, json_sprintf("%s %s%s", wp_display_name(core, reply->from), deed, reader),
+            wp_message_written_ms(reply));
+    }
+}
+
+static json_t *history_json(
+    struct wp_core *core, int64_t key, const Wp__HomeMessage *message, const json_t *shown)
+{
     json_t *out = json_array();
     history_add(out, json_string("Written"), (uint64_t)json_integer_value(json_at(shown, "written")));
     if (json_at(shown, "received")) {
@@ -375,23 +410,18 @@ static json_t *history_json(struct wp_core *core, const Wp__HomeMessage *message
         history_add(out, json_sprintf("%s closed it", closed->by_sender ? "Its sender" : "An administrator"),
             closed->time_ms);
     }
-    for (size_t i = 0; i < message->n_events; i++) {
-        const Wp__HomeEvent *event = message->events[i];
-        if ((size_t)event->kind < sizeof deeds / sizeof deeds[0] && !(event->is_acted && message->status)) {
-            history_add(out,
-                json_sprintf("%s %s%s", wp_display_name(core, event->person), deeds[event->kind],
-                    event->to[0] ? wp_display_name(core, event->to) : ""),
-                event->time_ms);
+    struct wp_scan scan = wp_list_scan(-key);
+    scan.down = false;
+    for (int64_t next; wp_message_is_page(message) && (next = wp_list_next(core, &scan));) {
+        struct wp_row row;
+        Wp__HomeMessage *reply;
+        const struct wp_arena outer = wp_scope_begin(core);
+        if (wp_message_get(core, next, &row, &reply) == WP_OK) {
+            reply_describe(core, reply, out);
         }
+        wp_scope_end(core, outer);
     }
-    for (size_t i = 0; message->status && i < message->status->n_parts; i++) {
-        const Wp__PagePart *part = message->status->parts[i];
-        if (wp_page_part_needs_proof(part)) {
-            const char *deed =
-                deeds[part->state == WP__PAGE_PART__STATE__DONE ? WP_EVENT(DONE) : WP_EVENT(TAKEN)];
-            history_add(out, json_sprintf("%s %s", wp_display_name(core, part->name), deed), part->time_ms);
-        }
-    }
+    parts_describe(core, message, out);
     return out;
 }
 
@@ -407,7 +437,7 @@ int wp_details_request(struct wp_core *core, struct wp_request *request)
     list_describe(core, page_list, true, sentences);
     json_object_set_new(request->out, "list", page_list);
     json_object_set_new(request->out, "reasons", sentences);
-    json_object_set_new(request->out, "history", history_json(core, message, shown));
+    json_object_set_new(request->out, "history", history_json(core, row.key, message, shown));
     Wp__HomePerson only = WP__HOME_PERSON__INIT, *list = &only;
     Wp__HomeMessage listed = *message;
     if (message->mine && wp_message_address(message).kind == WP_ADDRESS_USER) {

@@ -12,7 +12,6 @@
 #include "client/core/history/messages.h"
 #include "client/core/history/replies.h"
 #include "client/core/state/fold.h"
-#include "client/core/status/assignment.h"
 #include "client/core/status/thread_status.h"
 
 #define COUNT_STANDARD 50

@@ -103,10 +103,8 @@ static const char *correction_address(struct wp_core *core, const Wp__HomeMessag
     if (wp_message_address(old).kind != WP_ADDRESS_ROLE || !wp_role_is_believed_held(core, address)) {
         return address;
     }
-    struct wp_assignment assignment;
-    wp_assignment_get(core, old, &assignment);
-    const char *const candidates[] = {wp_assignment_find_answerer(&assignment, WP_ASSIGNEE_TAKEN),
-        wp_assignment_find_answerer(&assignment, WP_ASSIGNEE_ASKED), wp_page_holder(old)};
+    const struct wp_home_view view = wp_home_work_get(core, NULL, old).home;
+    const char *const candidates[] = {view.taker, view.summary.about, view.holder};
     for (size_t i = 0; i < sizeof candidates / sizeof candidates[0]; i++) {
         if (candidates[i] && strcmp(candidates[i], core->identity.user) != 0) {
             return candidates[i];
@@ -150,16 +148,16 @@ json_t *wp_correction_askers(struct wp_core *core, const struct wp_request *requ
 {
     struct wp_row row;
     Wp__HomeMessage *old;
-    struct wp_assignment assignment;
+    struct wp_page_status_buffer buffer;
     struct wp_request probe = *request; /* It takes the refusal. */
     json_t *names = json_array();
     if (wp_named_message_get(core, &probe, NULL, &row, &old) != WP_OK || wp_correction_obstacle(old)) {
         return names;
     }
-    wp_assignment_get(core, old, &assignment);
-    for (size_t i = 0; i < assignment.count; i++) {
-        if (assignment.people[i].is_added && wp_assignee_has_part(&assignment.people[i])) {
-            json_array_append_new(names, json_string(assignment.people[i].person));
+    const struct wp_page_status *status = wp_home_status_get(core, old, &buffer);
+    for (const struct wp_page_part *part = status->parts; part < status->parts + status->part_count; part++) {
+        if (part->side == WP_SIDE_ASKER && wp_part_is_engaged(status, part)) {
+            json_array_append_new(names, json_string(part->name));
         }
     }
     return names;

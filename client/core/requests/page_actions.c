@@ -9,13 +9,10 @@
 #include "client/core/outbox/act_queue.h"
 #include "client/core/pages/home.h"
 #include "client/core/pages/stat.h"
-#include "client/core/pages/statement.h"
-#include "client/core/pages/tracking.h"
 #include "client/core/people/groups.h"
 #include "client/core/recall/recall.h"
 #include "client/core/requests/reply.h"
 #include "client/core/status/home_status.h"
-#include "client/core/status/homeless/event_log.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/status.h"
 #include "proto/group_id.h"
@@ -58,82 +55,39 @@ bool wp_page_is_forwarded_stat(struct wp_core *core, const struct wp_request *re
     return page.work.is_forwarded_stat;
 }
 
-[[nodiscard]] static int act_queue(struct wp_core *core, struct page *page, Wp__HomeEvent__Kind kind)
+/* Without a home, a Done or Hide concerns only this user's devices. */
+[[nodiscard]] static int act_queue(struct wp_core *core, struct page *page, Wp__Act__Kind kind)
 {
-    static const Wp__Act__Kind acts[] = {[WP_EVENT(TAKEN)] = WP__ACT__KIND__TAKE,
-        [WP_EVENT(DONE)] = WP__ACT__KIND__DONE,
-        [WP_EVENT(ENDED)] = WP__ACT__KIND__DONE,
-        [WP_EVENT(HIDDEN)] = WP__ACT__KIND__HIDE};
-    wp_act_queue_kind(core, page->row.key, page->message, acts[kind]);
-    wp_event_foresee(core, page->message, kind);
+    if (!page->has_home) {
+        return wp_page_put_away(core, &page->row, page->message, kind == WP__ACT__KIND__DONE);
+    }
+    wp_act_queue_kind(core, page->row.key, page->message, kind);
     if (!wp_stat_ensure(core, page->message)) {
         return core->failed;
     }
-    return wp_stat_save(core, &page->row, page->message);
-}
-
-/* Records what this user has done, and tells those whom it concerns. */
-[[nodiscard]] static int event_state(struct wp_core *core, struct page *page, Wp__HomeEvent__Kind kind)
-{
-    if (page->has_home) {
-        return act_queue(core, page, kind);
-    }
-    Wp__HomeEvent event = WP__HOME_EVENT__INIT;
-    event.kind = kind;
-    event.person = wp_lend_text(core->identity.user);
-    event.clock = wp_event_clock_next(page->message);
-    event.unseen_from = page->work.assignment.follow_up_clock + 1;
-    event.is_successors = wp_page_is_inherited(page->message, &page->work.assignment);
-    event.time_ms = core->now_ms;
-    if (kind != WP_EVENT(HIDDEN) && !page->message->recall) {
-        wp_event_announce(core, page->row.key, page->message, &event,
-            page->message->mine && !page->work.assignment.was_taken);
-    }
-    wp_event_send(core, page->row.key, page->message, &event, core->identity.user);
-    if (!wp_stat_ensure(core, page->message)) {
-        return core->failed;
-    }
-    wp_stat_event_merge(core, page->message, &event);
     return wp_stat_save(core, &page->row, page->message);
 }
 
 [[nodiscard]] static int answer_write(
     const struct page *page, const char *answer, const char *text, json_t **ret_send)
 {
-    bool is_teams = wp_message_address(page->message).kind == WP_ADDRESS_TEAM &&
-                    !page->work.assignment.people[0].forwarder;
+    bool is_teams =
+        wp_message_address(page->message).kind == WP_ADDRESS_TEAM && !page->work.home.part.forwarder;
     bool is_routine = is_teams || (page->has_home && page->message->lane == WP__LANE__ROUTINE);
     *ret_send = json_pack("{s:I, s:s, s:s, s:s}", "page", (json_int_t)page->row.key, "answer", answer, "text",
         text, "lane", is_routine ? "routine" : "urgent");
     return *ret_send ? WP_OK : WP_E_NOMEM;
 }
 
-[[nodiscard]] static int take(struct wp_core *core, struct page *page, json_t **ret_send)
+[[nodiscard]] static int take(struct wp_core *core, struct page *page)
 {
-    const struct wp_work *work = &page->work;
-    bool is_reported = true;
     if (wp_stat_can_acknowledge(page->message)) {
-        WP_TRY(wp_stat_acknowledge(core, &page->row, page->message));
-        /* An acknowledgement has no place in the log, so it would not undo this user's earlier events. */
-        if (work->assignment.people[0].state == WP_ASSIGNEE_NONE || page->message->stat->cover_sender[0] ||
-            page->has_home) {
-            return WP_OK;
-        }
-    } else if (page->has_home) {
-        is_reported = false;
-    } else if (wp_message_address(page->message).kind == WP_ADDRESS_TEAM &&
-               !wp_assignment_find_answerer(&work->assignment, WP_ASSIGNEE_TAKEN) && !work->ends_by_opening &&
-               !wp_message_unauthenticated(core, page->message)) {
-        return answer_write(page, "take", "I am taking this page.", ret_send);
-    } else {
-        is_reported = wp_track_taken(core, page->message);
+        return wp_stat_acknowledge(core, &page->row, page->message);
     }
-    /* The cluster will report an acknowledgement, which only this statement can prove to the sender. */
-    if (is_reported && work->is_forwarded_stat && work->is_escalating && page->message->stat->forwarded &&
-        page->message->sealing == WP__SEALING__DEVICE) {
-        wp_statement_send(core, page->message, WP__ANSWER__KIND__TAKEN, page->message->from);
+    if (!page->has_home) {
+        return WP_OK;
     }
-    return event_state(core, page, WP_EVENT(TAKEN));
+    return act_queue(core, page, WP__ACT__KIND__TAKE);
 }
 
 [[nodiscard]] static int cant_begin(
@@ -150,26 +104,13 @@ bool wp_page_is_forwarded_stat(struct wp_core *core, const struct wp_request *re
     bool has_reason = reason && reason[0];
     if (work->is_escalating && wp_stat_can_acknowledge(page->message)) {
         WP_TRY(wp_stat_decline(core, &page->row, page->message));
-        if (!wp_assignment_is_own(&work->assignment) && !has_reason) {
+        if (!work->is_own && !has_reason) {
             return WP_OK;
         }
     }
     WP_TRY(answer_write(page, "cant", has_reason ? reason : "I can't take this page.", ret_send));
     json_object_set_new(*ret_send, "automatic", json_boolean(!has_reason));
     return WP_OK;
-}
-
-static bool has_unread_follow_up(struct wp_core *core, const Wp__HomeMessage *page)
-{
-    for (size_t i = 0; i < page->n_events; i++) {
-        struct wp_row row;
-        if (page->events[i]->kind == WP_EVENT(FOLLOWED_UP) &&
-            wp_store_get(core->store, WP_TABLE_MESSAGES, page->events[i]->reply, &row) == WP_OK &&
-            wp_row_is_unread(&row)) {
-            return true;
-        }
-    }
-    return false;
 }
 
 /* Whether the other side has written something that this user has to read first. A placeholder that the user
@@ -179,9 +120,7 @@ static bool has_unread_text(struct wp_core *core, struct page *page)
     struct wp_page_status_buffer buffer;
     struct wp_thread thread;
     bool found = false;
-    if (!page->has_home || !wp_home_status_get(core, page->message, &buffer)) {
-        return has_unread_follow_up(core, page->message);
-    }
+    wp_home_status_get(core, page->message, &buffer);
     wp_thread_load(core, page->row.key, page->message, &thread);
     for (size_t i = 0; i < thread.count; i++) {
         struct wp_row row;
@@ -192,6 +131,9 @@ static bool has_unread_text(struct wp_core *core, struct page *page)
         if (wp_message_get(core, thread.keys[i], &row, &reply) == WP_OK && !reply->mine) {
             memcpy(id, reply->id.data, sizeof id);
             index = wp_text_index(&buffer.status, wp_text_tag(id));
+            found =
+                found || (index == buffer.status.text_count && wp_row_is_unread(&row) &&
+                             wp_message_is_follow_up(reply) && page->work.home.part.side != WP_SIDE_ASKER);
         }
         wp_scope_end(core, outer);
         if (index >= buffer.status.text_count || buffer.texts[index].is_seen) {
@@ -212,13 +154,9 @@ static bool has_unread_text(struct wp_core *core, struct page *page)
     struct wp_request *request, const struct page *page, json_t **ret_send)
 {
     const struct wp_work *work = &page->work;
-    bool stops_taker = page->message->mine && wp_assignment_find(&work->assignment, WP_ASSIGNEE_TAKEN);
-    if (work->home.is_set) {
-        stops_taker = work->home.part.side == WP_SIDE_ASKER && page->message->mine &&
-                      wp_assignment_find_answerer(&work->assignment, WP_ASSIGNEE_TAKEN);
-    }
+    bool is_asker = work->home.part.side == WP_SIDE_ASKER;
+    bool stops_taker = page->has_home && page->message->mine && work->home.taker;
     if (has_text(request)) {
-        bool is_asker = page->message->mine || work->assignment.people[0].is_added;
         *ret_send = json_pack("{s:s, s:O*, s:O*, s:O*}", "manner", is_asker ? "note" : "normal", "text",
             json_object_get(request->in, "text"), "photo", json_object_get(request->in, "photo"),
             "ends_draft", json_object_get(request->in, "ends_draft"));
@@ -262,15 +200,8 @@ static bool has_unread_text(struct wp_core *core, struct page *page)
         return WP_OK;
     }
     /* A Done tells the home of the Take too. */
-    if (work->can_take && (!page->has_home || wp_stat_can_acknowledge(page->message))) {
-        WP_TRY(take(core, page, ret_send));
-    }
-    if (*ret_send && has_text(request)) { /* The text tells a team of the Take. */
-        json_object_set(*ret_send, "text", json_object_get(request->in, "text"));
-        json_object_set(*ret_send, "photo", json_object_get(request->in, "photo"));
-    }
-    if (*ret_send) {
-        return WP_OK;
+    if (work->can_take && wp_stat_can_acknowledge(page->message)) {
+        WP_TRY(take(core, page));
     }
     return last_text_write(request, page, ret_send);
 }
@@ -308,15 +239,10 @@ int wp_page_action_begin(struct wp_core *core, struct wp_request *request, json_
     if (asks(request, "finish")) {
         return finish_begin(core, request, &page, ret_send);
     }
-    if (asks(request, "done") && !(stat && (stat->assigned || stat->done || stat->handed_on))) {
+    if (asks(request, "done") && !work->is_own && !work->home.part.has_taken && work->home.part.turn == 0 &&
+        !wp_message_has_copies(page.message)) {
         return WP_REFUSE(request, WP_E_INVALID,
             "only a page that you took, or that was forwarded to you, can be marked done");
-    }
-    if (asks(request, "done") && stat->assigned && page.has_home && has_unread_text(core, &page)) {
-        /* Released programs finish a page without reading it, and its sender is still warned. Only letters
-         * can say that. */
-        wp_home_leave(core, page.row.key, page.message, true);
-        wp_row_save(core, WP_TABLE_MESSAGES, &page.row, &page.message->base, wp_slice(NULL, 0));
     }
     if (asks(request, "hide") && work->is_open) {
         if (!work->can_hide) {
@@ -326,13 +252,16 @@ int wp_page_action_begin(struct wp_core *core, struct wp_request *request, json_
             page.message->stat->dismissed = true; /* The home would refuse the act. */
             return wp_message_change_quietly(core, &page.row, page.message);
         }
-        return event_state(core, &page, WP_EVENT(HIDDEN));
+        if (!work->home.summary.can_hide) { /* The home would void the act. */
+            return wp_page_put_away(core, &page.row, page.message, false);
+        }
+        return act_queue(core, &page, WP__ACT__KIND__HIDE);
     }
     bool takes = asks(request, "take") || asks(request, "acknowledge");
     if (takes && work->can_take) {
-        return take(core, &page, ret_send);
+        return take(core, &page);
     }
-    if (takes && work->assignment.people[0].state != WP_ASSIGNEE_TAKEN &&
+    if (takes && !(work->is_own && work->home.part.state == WP_PART_TAKEN) &&
         !(stat && stat->acknowledged_here)) {
         return WP_REFUSE(request, WP_E_INVALID, "%s",
             work->is_finished ? "this page has ended, so it was not taken" : "you cannot take this page");
@@ -342,20 +271,13 @@ int wp_page_action_begin(struct wp_core *core, struct wp_request *request, json_
 
 [[nodiscard]] static int finish(struct wp_core *core, struct page *page)
 {
-    if (page->work.is_withdrawn) {
-        if (wp_assignment_is_own(&page->work.assignment) && !page->work.is_forwarding) {
-            WP_TRY(event_state(core, page, WP_EVENT(DONE)));
-        }
-        return event_state(core, page, WP_EVENT(HIDDEN));
+    if (page->work.is_withdrawn || (page->work.is_forwarding && page->has_home && !page->message->mine)) {
+        return wp_page_put_away(core, &page->row, page->message, false);
     }
-    if (!page->message->mine) {
-        return event_state(core, page, page->work.is_forwarding ? WP_EVENT(HIDDEN) : WP_EVENT(DONE));
-    }
-    if (page->work.is_escalating) {
+    if (page->message->mine && page->work.is_escalating) {
         return wp_recall_close(core, &page->row, page->message);
     }
-    wp_track_ended(core, page->message);
-    return event_state(core, page, WP_EVENT(ENDED));
+    return act_queue(core, page, WP__ACT__KIND__DONE);
 }
 
 int wp_page_action_end(struct wp_core *core, struct wp_request *request)
@@ -366,8 +288,8 @@ int wp_page_action_end(struct wp_core *core, struct wp_request *request)
     bool is_queued = message->n_acts > 0 &&
                      message->acts[message->n_acts - 1]->act->kind == WP__ACT__KIND__DONE &&
                      message->acts[message->n_acts - 1]->time_ms == core->now_ms && page.has_home;
-    if (!is_queued && ((asks(request, "finish") && page.work.can_finish) ||
-                          (asks(request, "done") && page.message->stat->assigned))) {
+    if (!is_queued &&
+        ((asks(request, "finish") && page.work.can_finish) || (asks(request, "done") && page.work.is_own))) {
         WP_TRY(finish(core, &page));
     }
     WP_TRY(wp_message_get(core, page.row.key, &page.row, &page.message));

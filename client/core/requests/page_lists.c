@@ -236,10 +236,10 @@ static void away_add(
 static json_t *away_json(struct wp_core *core, const Wp__HomeMessage *page)
 {
     struct wp_page_status_buffer buffer;
-    if (!wp_page_has_home(page) || !wp_home_status_get(core, page, &buffer)) {
+    if (!wp_page_has_home(page) || !page->status) {
         return NULL;
     }
-    const struct wp_page_status *status = &buffer.status;
+    const struct wp_page_status *status = wp_home_status_get(core, page, &buffer);
     const Wp__PageState *state = wp_page_people(page);
     const char *holder = NULL;
     if (wp_page_people_are_current(core, page) && wp_address_valid(state->role_holder)) {

@@ -17,8 +17,8 @@ struct page_row {
     json_t *out, *work;
     json_t *unread_by_chat;
     unsigned unread;
-    bool has_status;
     bool heeds_texts; /* An unread text asks something of this user, whatever else `work` says. */
+    uint32_t tag_count, tags[WP_PAGE_TEXTS_MAX]; /* Of the texts that the status accounts for. */
     bool needs_user;
     struct wp_progress progress;
     char decliner[WP_ADDRESS_SIZE]; /* Whose reason is still to be found, or empty. */
@@ -49,6 +49,17 @@ static void unread_count(struct page_row *page, const struct wp_row *row, const 
     }
 }
 
+/* A text that has not come through the page's home is not in the status, so nothing else shows it. */
+static bool is_letter(const struct page_row *page, const Wp__HomeMessage *reply)
+{
+    for (uint32_t i = 0; i < page->tag_count; i++) {
+        if (page->tags[i] == wp_text_tag(reply->id.data)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void work_complete(
     struct wp_core *core, struct page_row *page, const struct wp_row *row, const Wp__HomeMessage *reply)
 {
@@ -64,12 +75,16 @@ static void work_complete(
     if (wp_message_introduces(reply, page->progress.person)) {
         wp_progress_advance(&page->progress, row, reply);
     }
-    if (reply->mine || passes_page_on(reply) || wp_message_is_quiet(reply, core->identity.user)) {
+    if (reply->mine || wp_message_is_quiet(reply, core->identity.user)) {
         return;
     }
-    page->progress.applies = page->progress.applies && page->has_status; /* That says who has answered. */
     bool is_take = reply->thread && reply->thread->effect == WP__THREAD__EFFECT__TAKES;
-    page->needs_user = page->needs_user || (page->heeds_texts && wp_row_is_unread(row) && !is_take);
+    bool asks = page->heeds_texts && !is_take && !passes_page_on(reply);
+    if (is_letter(page, reply)) {
+        page->progress.applies = false;
+        asks = asks || (!reply->linked && !reply->passed_by[0]);
+    }
+    page->needs_user = page->needs_user || (asks && wp_row_is_unread(row));
 }
 
 static void reply_list(
@@ -112,12 +127,11 @@ static json_t *page_read(struct wp_core *core, int64_t key, bool is_listed, json
     wp_work_get(core, &row, message, &work);
     struct page_row page = {.out = wp_message_json(core, &row, message),
         .unread_by_chat = unread_by_chat,
-        .has_status = work.home.is_set,
+        .heeds_texts = work.is_forwarding || !message->status || !wp_page_has_home(message),
         .progress = wp_progress_get(core, &row, message, &work)};
     page.work = json_object_get(page.out, "work");
-    page.heeds_texts = work.is_forwarding;
-    if (!page.has_status) {
-        page.heeds_texts = work.is_open || wp_page_side(core, message) == WP_SIDE_ASKER;
+    for (size_t i = 0; message->status && i < message->status->n_texts && i < WP_PAGE_TEXTS_MAX; i++) {
+        page.tags[page.tag_count++] = message->status->texts[i]->tag;
     }
     if (wp_json_is(page.work, "came_back", "declined") && work.home.summary.about) {
         (void)snprintf(page.decliner, sizeof page.decliner, "%s", work.home.summary.about);

@@ -15,7 +15,6 @@
 #include "client/core/people/names.h"
 #include "client/core/requests/text_act.h"
 #include "client/core/status/home_status.h"
-#include "client/core/status/homeless/event_log.h"
 #include "client/core/status/role_status.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/status.h"
@@ -138,9 +137,7 @@ static bool follows_address(
         return people->count == 1 && strcmp(people->names[0], to.name) == 0;
     }
     const struct history history = history_of(core, &subject->thread);
-    struct wp_assignment assignment;
-    wp_assignment_get(core, page, &assignment);
-    bool is_taken = assignment.was_taken;
+    bool is_taken = wp_home_work_get(core, NULL, page).was_taken;
     if (to.kind == WP_ADDRESS_ROLE) { /* Until somebody can be acting on it, it is for whoever is on call. */
         bool is_read = page->lane != WP__LANE__STAT && page->n_people > 0 &&
                        page->people[0]->state == WP__HOME_STATE__HOME_READ;
@@ -308,7 +305,6 @@ static Wp__RoleReply *role_reply(struct wp_core *core, const Wp__HomeMessage *pa
     WP_TRY(wp_text_room_check(request, page));
     wp_work_get(core, &row, page, &work);
     message->page_key = key;
-    thread->clock = wp_event_clock_next(page);
     thread->is_chosen = true;
     thread->is_escalating = thread->n_newcomers > 0 && work.is_escalating;
     enum wp_manner manner = wp_manner_of(core, send, page, message);
@@ -423,19 +419,17 @@ static bool is_talking(struct wp_core *core, const struct wp_thread *thread, con
 static json_t *route_json(struct wp_core *core, int64_t key, Wp__HomeMessage *page)
 {
     struct subject subject = {.key = key, .message = page};
-    struct wp_assignment assignment;
+    struct wp_page_status_buffer buffer;
     struct wp_people people = {0};
     wp_thread_load(core, key, page, &subject.thread);
-    wp_assignment_get(core, page, &assignment);
+    const struct wp_page_status *status = wp_home_status_get(core, page, &buffer);
     const struct wp_people all = people_of(core, &subject);
     /* Somebody whom the sender has added does not know who took the page before. */
-    bool is_settled = !assignment.awaits_addressee && strcmp(page->passed_by, page->from) != 0 &&
-                      assignment.was_taken &&
+    bool is_settled = strcmp(page->passed_by, page->from) != 0 && status->was_taken &&
                       (page->lane != WP__LANE__STAT || !page->mine || wp_stat_is_taken(page->stat));
     json_t *names = json_array();
     for (size_t i = 0; is_settled && i < all.count; i++) {
-        enum wp_assignee_state state = wp_assignment_state(&assignment, all.names[i]);
-        if ((state >= WP_ASSIGNEE_ASKED && state <= WP_ASSIGNEE_DONE) ||
+        if (wp_part_is_engaged(status, wp_part_find(status, all.names[i])) ||
             strcmp(all.names[i], page->from) == 0 || is_talking(core, &subject.thread, all.names[i])) {
             wp_people_add(core, &people, all.names[i]);
         }
@@ -480,10 +474,7 @@ static json_t *recipient_json(struct wp_core *core, const char *address)
 static bool is_passed_over(const struct wp_core *core, const Wp__HomeMessage *page, const char *person)
 {
     struct wp_page_status_buffer buffer;
-    if (!wp_home_status_get(core, page, &buffer)) {
-        return false;
-    }
-    const struct wp_page_part *part = wp_part_find(&buffer.status, person);
+    const struct wp_page_part *part = wp_part_find(wp_home_status_get(core, page, &buffer), person);
     if (!part || part->state != WP_PART_DECLINED) {
         return false;
     }

@@ -9,46 +9,46 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/try.h"
-#include "client/core/keys/contacts.h"
-#include "client/core/pages/listed_reply.h"
-#include "client/core/pages/unlinked_copies.h"
-#include "client/core/outbox/link_queue.h"
-#include "client/core/pages/tracking.h"
-#include "client/core/requests/details.h"
-#include "client/core/receiving/direct.h"
 #include "client/core/directory/directory.h"
+#include "client/core/history/lists.h"
+#include "client/core/history/messages.h"
+#include "client/core/history/photos.h"
+#include "client/core/history/preferences.h"
+#include "client/core/history/sequence.h"
+#include "client/core/keys/contacts.h"
+#include "client/core/outbox/link_queue.h"
+#include "client/core/outbox/outbox.h"
+#include "client/core/pages/forwards.h"
+#include "client/core/pages/listed_reply.h"
+#include "client/core/pages/outcome.h"
+#include "client/core/pages/pagers.h"
+#include "client/core/pages/placeholder.h"
+#include "client/core/pages/stat.h"
+#include "client/core/pages/tracking.h"
+#include "client/core/pages/unlinked_copies.h"
+#include "client/core/people/groups.h"
+#include "client/core/people/names.h"
+#include "client/core/people/ring_callers.h"
+#include "client/core/recall/recall.h"
+#include "client/core/receiving/direct.h"
+#include "client/core/requests/chat_requests.h"
+#include "client/core/requests/details.h"
 #include "client/core/requests/drafts.h"
 #include "client/core/requests/duty.h"
-#include "client/core/requests/sign_ins.h"
-#include "client/core/requests/text_act.h"
-#include "client/core/sending/enclosures.h"
-#include "client/core/state/effects.h"
-#include "client/core/pages/forwards.h"
 #include "client/core/requests/group_requests.h"
-#include "client/core/people/groups.h"
-#include "client/core/history/lists.h"
 #include "client/core/requests/message_search.h"
-#include "client/core/history/messages.h"
-#include "client/core/history/preferences.h"
-#include "client/core/requests/chat_requests.h"
-#include "client/core/people/names.h"
-#include "client/core/outbox/outbox.h"
-#include "client/core/pages/outcome.h"
 #include "client/core/requests/new_page.h"
 #include "client/core/requests/page_actions.h"
 #include "client/core/requests/page_lists.h"
-#include "client/core/pages/pagers.h"
-#include "client/core/history/photos.h"
-#include "client/core/pages/placeholder.h"
-#include "client/core/sending/plain.h"
 #include "client/core/requests/push.h"
-#include "client/core/state/questions.h"
-#include "client/core/recall/recall.h"
 #include "client/core/requests/reply.h"
-#include "client/core/people/ring_callers.h"
 #include "client/core/requests/role_requests.h"
-#include "client/core/history/sequence.h"
-#include "client/core/pages/stat.h"
+#include "client/core/requests/sign_ins.h"
+#include "client/core/requests/text_act.h"
+#include "client/core/sending/enclosures.h"
+#include "client/core/sending/plain.h"
+#include "client/core/state/effects.h"
+#include "client/core/state/questions.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
@@ -85,7 +85,8 @@ static int send_read(struct wp_core *core, struct wp_request *request, Wp__HomeO
     const char *lane = json_string_value(json_object_get(request->in, "lane"));
     if (json_object_get(request->in, "people")) {
         if (to || team) {
-            return WP_REFUSE(request, WP_E_INVALID, "%s", "\"people\" takes the place of \"to\" and \"team\"");
+            return WP_REFUSE(
+                request, WP_E_INVALID, "%s", "\"people\" takes the place of \"to\" and \"team\"");
         }
         to = "";
     } else if (!to == !team || !wp_address_valid(team ? team : wp_address_skip_sigil(to, WP_ADDRESS_ROLE))) {
@@ -117,9 +118,8 @@ static int send_read(struct wp_core *core, struct wp_request *request, Wp__HomeO
 }
 
 /* Decodes and checks the member "photo", if there is one. */
-static int photo_read(
-    struct wp_core *core, struct wp_request *request, const json_t *photo, struct wp_slice *ret_jpeg,
-    Wp__HomePhoto **ret_photo)
+static int photo_read(struct wp_core *core, struct wp_request *request, const json_t *photo,
+    struct wp_slice *ret_jpeg, Wp__HomePhoto **ret_photo)
 {
     size_t length = json_string_length(photo), size = 0;
     if (!photo || json_is_null(photo)) {
@@ -235,7 +235,8 @@ static int message_send(struct wp_core *core, struct wp_request *request)
 
 /* Runs `send` with the members that `read` makes of the request, if it makes any. */
 static int send_as(struct wp_core *core, struct wp_request *request,
-    int (*read)(struct wp_core *, struct wp_request *, json_t **), int (*send)(struct wp_core *, struct wp_request *))
+    int (*read)(struct wp_core *, struct wp_request *, json_t **),
+    int (*send)(struct wp_core *, struct wp_request *))
 {
     json_t *in = request->in, *members = NULL;
     WP_TRY(read(core, request, &members));
@@ -265,8 +266,8 @@ static int sequel_send(struct wp_core *core, const json_t *in, const json_t *fir
     if (page) {
         sequel.in = json_pack("{s:O, s:O, s:b}", "photo", photo, "page", page, "quiet", true);
     } else {
-        sequel.in = json_pack("{s:O, s:O*, s:O*, s:O*}", "photo", photo, "to", json_object_get(in, "to"), "team",
-            json_object_get(in, "team"), "also", json_object_get(in, "also"));
+        sequel.in = json_pack("{s:O, s:O*, s:O*, s:O*}", "photo", photo, "to", json_object_get(in, "to"),
+            "team", json_object_get(in, "team"), "also", json_object_get(in, "also"));
     }
     json_object_set(sequel.in, "ttl", json_object_get(in, "ttl"));
     wp_arena_reset(&core->arena);
@@ -282,8 +283,8 @@ static int do_send_all(struct wp_core *core, struct wp_request *request)
     const json_t *more = json_object_get(request->in, "more_photos");
     if (more && (!json_is_array(more) || json_array_size(more) >= WP_DRAFT_PHOTOS_MAX ||
                     json_object_get(request->in, "people"))) {
-        return WP_REFUSE(request, WP_E_INVALID, "\"more_photos\" must list at most %u photos, without \"people\"",
-            WP_DRAFT_PHOTOS_MAX - 1);
+        return WP_REFUSE(request, WP_E_INVALID,
+            "\"more_photos\" must list at most %u photos, without \"people\"", WP_DRAFT_PHOTOS_MAX - 1);
     }
     for (size_t i = 0; i < json_array_size(more); i++) {
         struct wp_slice jpeg;
@@ -306,8 +307,8 @@ static int do_forward(struct wp_core *core, struct wp_request *request)
     return send_as(core, request, wp_chat_forward_read, message_send);
 }
 
-/* Whoever was added to the old page may be acting on its answer, and so is added to the new one. If that is refused,
- * the old page still tells them whom to call. */
+/* Whoever was added to the old page may be acting on its answer, and so is added to the new one. If that is
+ * refused, the old page still tells them whom to call. */
 static int do_correct(struct wp_core *core, struct wp_request *request)
 {
     json_t *askers = wp_correction_askers(core, request);
@@ -517,7 +518,8 @@ static bool lane_unread(struct wp_core *core, int64_t group, Wp__Lane lane, int6
 static json_t *chat_json(struct wp_core *core, const Wp__HomeChat *chat, int64_t last, const json_t *in_pages)
 {
     int64_t group = wp_store_group(core->store, WP_TABLE_MESSAGES, chat->chat);
-    int64_t unread = wp_messages_unread(core, &group) - json_integer_value(json_object_get(in_pages, chat->chat));
+    int64_t unread =
+        wp_messages_unread(core, &group) - json_integer_value(json_object_get(in_pages, chat->chat));
     bool has_lanes = unread > 0 && !in_pages;
     json_t *out = json_pack("{s:s, s:I}", "chat", chat->chat, "unread", (json_int_t)unread);
     /* This copy of the name outlasts a reset of the arena. */
@@ -607,7 +609,8 @@ static int chats_list(struct wp_core *core, struct wp_request *request, const js
             }
             chats = more;
         }
-        chats[count] = chat_json(core, head, in_pages ? wp_chat_last_plain(core, &row, head) : row.group, in_pages);
+        chats[count] =
+            chat_json(core, head, in_pages ? wp_chat_last_plain(core, &row, head) : row.group, in_pages);
         count += chats[count] != NULL;
     }
     json_t *list = json_array();
@@ -718,8 +721,10 @@ static int do_read(struct wp_core *core, struct wp_request *request)
     bool more = false;
     struct wp_row row;
     const json_t *keys = json_object_get(request->in, "keys");
-    if (keys && (!json_is_array(keys) || json_array_size(keys) > COUNT_MAX || scan.from != 0 || until != INT64_MAX)) {
-        return WP_REFUSE(request, WP_E_INVALID, "\"keys\" must list at most %d messages, without a range", COUNT_MAX);
+    if (keys &&
+        (!json_is_array(keys) || json_array_size(keys) > COUNT_MAX || scan.from != 0 || until != INT64_MAX)) {
+        return WP_REFUSE(
+            request, WP_E_INVALID, "\"keys\" must list at most %d messages, without a range", COUNT_MAX);
     }
     const json_t *skipped = json_object_get(request->in, "skipped");
     bool is_skipped = json_is_true(skipped);
@@ -759,7 +764,6 @@ static int do_read(struct wp_core *core, struct wp_request *request)
         row.state = WP__HOME_STATE__HOME_SEEN;
         error = wp_message_change(core, &row, message, wp_slice(NULL, 0));
         if (!row.is_damaged && !is_skipped) {
-            wp_forward_read(core, message);
         }
         if (error || ++marked == WP_READ_MAX) {
             break;
@@ -883,18 +887,18 @@ int wp_request_do(struct wp_core *core, struct wp_request *request)
         {"drafts", wp_drafts_request}, {"plain", do_plain}, {"chats", do_chats}, {"messages", do_messages},
         {"message", do_message}, {"read", do_read}, {"delete", do_delete}, {"search", wp_search_request},
         {"contacts", do_contacts}, {"verify", do_verify}, {"photo", do_photo}, {"direct", wp_direct_request},
-        {"acknowledge", do_stat_answer}, {"dismiss", wp_stat_dismiss_request},
-        {"decline", do_stat_answer}, {"duty", wp_duty_request}, {"profile", wp_profile_request},
-        {"role", wp_role_request}, {"roles", wp_roles_request}, {"plan", wp_plan_request},
-        {"steps", wp_steps_request}, {"group", wp_groups_request_one}, {"groups", wp_groups_request_all},
-        {"reach", wp_reach_request}, {"thread", wp_thread_request}, {"forward", do_forward},
-        {"overview", do_overview}, {"pages", wp_pages_request}, {"page", wp_page_request},
-        {"take", do_page_action}, {"cant", do_page_action}, {"finish", do_page_action}, {"hide", do_page_action},
-        {"done", do_page_action}, {"thank", do_page_action}, {"details", wp_details_request}, {"callers", wp_ring_callers_request},
-        {"recall", do_recall}, {"previewed", wp_recall_previewed_request},
-        {"react", wp_react_request}, {"preference", wp_preference_request},
-        {"close", wp_recall_close_request}, {"directory", wp_directory_request},
-        {"correct", do_correct}, {"sign-ins", wp_sign_ins_request},
+        {"acknowledge", do_stat_answer}, {"dismiss", wp_stat_dismiss_request}, {"decline", do_stat_answer},
+        {"duty", wp_duty_request}, {"profile", wp_profile_request}, {"role", wp_role_request},
+        {"roles", wp_roles_request}, {"plan", wp_plan_request}, {"steps", wp_steps_request},
+        {"group", wp_groups_request_one}, {"groups", wp_groups_request_all}, {"reach", wp_reach_request},
+        {"thread", wp_thread_request}, {"forward", do_forward}, {"overview", do_overview},
+        {"pages", wp_pages_request}, {"page", wp_page_request}, {"take", do_page_action},
+        {"cant", do_page_action}, {"finish", do_page_action}, {"hide", do_page_action},
+        {"done", do_page_action}, {"thank", do_page_action}, {"details", wp_details_request},
+        {"callers", wp_ring_callers_request}, {"recall", do_recall},
+        {"previewed", wp_recall_previewed_request}, {"react", wp_react_request},
+        {"preference", wp_preference_request}, {"close", wp_recall_close_request},
+        {"directory", wp_directory_request}, {"correct", do_correct}, {"sign-ins", wp_sign_ins_request},
         {"end-session", wp_end_session_request}, {"extend", wp_extend_request}};
     const char *name = json_string_value(json_object_get(request->in, "do"));
     for (unsigned i = 0; name && i < sizeof verbs / sizeof verbs[0]; i++) {

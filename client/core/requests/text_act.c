@@ -10,7 +10,6 @@
 #include "client/core/pages/home.h"
 #include "client/core/pages/statement.h"
 #include "client/core/status/home_status.h"
-#include "client/core/status/homeless/event_log.h"
 #include "client/core/status/status.h"
 #include "proto/address.h"
 
@@ -151,7 +150,7 @@ enum wp_text_route wp_text_route_choose(
     const Wp__Thread *thread = message->thread;
     bool is_forward = json_object_get(send, "forward_to") != NULL;
     if (thread->n_newcomers != (size_t)is_forward) {
-        wp_home_leave(core, page_key, page, true);
+        wp_page_untrack(core, page_key, page);
         wp_message_change_quietly(core, &row, page);
         return WP_TEXT_BY_LETTERS;
     }
@@ -212,9 +211,6 @@ int wp_text_act_queue(struct wp_core *core, const json_t *send, int64_t key, enu
     queued->has_letters = route == WP_TEXT_BY_ACT_AS_WELL;
     wp_act_queue_update(core, page_row.key, page);
     outsiders_note(core, send, queued);
-    if (act.kind == WP__ACT__KIND__DONE) {
-        wp_event_foresee(core, page, page->mine ? WP_EVENT(ENDED) : WP_EVENT(DONE));
-    }
     /* A role can change hands while the list looks fresh. */
     if (page->list && (act.kind == WP__ACT__KIND__FORWARD ||
                           wp_address_parse(page->home_address).kind == WP_ADDRESS_ROLE)) {

@@ -27,7 +27,6 @@
 #include "client/core/sending/held_parts.h"
 #include "client/core/state/questions.h"
 #include "client/core/status/home_status.h"
-#include "client/core/status/homeless/event_log.h"
 #include "client/core/status/link_status.h"
 #include "client/core/status/proof.h"
 #include "proto/address.h"
@@ -65,9 +64,9 @@ static void act_end(struct wp_core *core, struct attempt *attempt)
     wp_link_wake_at(core, core->now_ms);
 }
 
-static void home_leave(struct wp_core *core, struct attempt *attempt, bool tells_home)
+static void home_leave(struct wp_core *core, struct attempt *attempt)
 {
-    wp_home_leave(core, attempt->link.page_row.key, attempt->link.page, tells_home);
+    wp_page_untrack(core, attempt->link.page_row.key, attempt->link.page);
     wp_message_change_quietly(core, &attempt->link.page_row, attempt->link.page);
     wp_link_wake_at(core, core->now_ms);
 }
@@ -129,7 +128,7 @@ static bool page_locate(struct wp_core *core, struct attempt *attempt)
         return false;
     }
     if (wp_page_is_unlisted(page)) {
-        home_leave(core, attempt, false);
+        home_leave(core, attempt);
         return false;
     }
     attempt->page.id = page->list->id;
@@ -204,7 +203,7 @@ static bool enclose(struct wp_core *core, struct attempt *attempt, const char *n
         return true;
     }
     /* The newcomer has no device with a key yet. A letter waits for one, or is refused. */
-    home_leave(core, attempt, true);
+    home_leave(core, attempt);
     return false;
 }
 
@@ -357,18 +356,6 @@ void wp_acts_pump(struct wp_core *core)
     }
 }
 
-static void forward_refuse(struct wp_core *core, struct attempt *attempt, const char *reason)
-{
-    struct wp_link_text *link = &attempt->link;
-    wp_act_text_refuse(core, attempt->queued, reason);
-    if (wp_message_get(core, attempt->queued->text, &link->row, &link->message) == WP_OK) {
-        wp_events_revoke(core, link->page, link->row.key, link->message);
-    }
-    if (link->page->stat) {
-        link->page->stat->handed_on = false;
-    }
-}
-
 static bool status_has(const Wp__PageStatus *status, const char *person)
 {
     for (size_t i = 0; status && i < status->n_parts; i++) {
@@ -386,8 +373,8 @@ static void reply_take(struct wp_core *core, struct attempt *attempt, const Wp__
     bool is_void = reply->verdict != WP__ACT_REPLY__VERDICT__APPLIED, alerts = false;
     if (is_void && queued->act->kind == WP__ACT__KIND__FORWARD) {
         bool is_withdrawn = reply->verdict == WP__ACT_REPLY__VERDICT__WITHDRAWN;
-        forward_refuse(
-            core, attempt, is_withdrawn ? "the page was withdrawn or corrected" : "the page has changed");
+        wp_act_text_refuse(
+            core, queued, is_withdrawn ? "the page was withdrawn or corrected" : "the page has changed");
     } else if (queued->text != 0) {
         wp_act_text_accept(core, queued, reply);
     }
@@ -447,7 +434,7 @@ static void answer_take(
     if (reply && reply->status) {
         wp_home_status_merge(core, link->page_row.key, link->page, reply->status, &alerts);
     }
-    home_leave(core, attempt, !reply && event->error != WP_E_NOT_FOUND);
+    home_leave(core, attempt);
 }
 
 /* The ID of the act that the RPC carried; empty if it cannot be read. */

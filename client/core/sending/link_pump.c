@@ -22,11 +22,9 @@
 #include "client/core/pages/page_people.h"
 #include "client/core/pages/unlinked_copies.h"
 #include "client/core/pages/wanted.h"
-#include "client/core/pages/warnings.h"
 #include "client/core/sending/link_seal.h"
 #include "client/core/state/questions.h"
 #include "client/core/status/home_status.h"
-#include "client/core/status/homeless/event_log.h"
 #include "client/core/status/link_status.h"
 #include "proto/address.h"
 
@@ -153,15 +151,6 @@ static const char *new_holder(const struct wp_link_text *link)
     return applies ? holder : NULL;
 }
 
-/* The cluster does not hear of Done, and would let a former holder's opening count for the new holder's. */
-static char *awaited_holder(const struct wp_core *core, const Wp__HomeMessage *page)
-{
-    struct wp_assignment assignment;
-    wp_assignment_get(core, page, &assignment);
-    const char *holder = wp_assignment_successor_awaited(&assignment, page);
-    return wp_lend_text(holder ? holder : "");
-}
-
 /* Passes the page and its earlier messages on to a new holder. Returns false while the link should wait. */
 static bool holder_supply(struct wp_core *core, struct wp_link_text *link)
 {
@@ -174,7 +163,6 @@ static bool holder_supply(struct wp_core *core, struct wp_link_text *link)
         stored->holder = wp_lend_text(holder);
         wp_row_save(core, WP_TABLE_MESSAGES, &link->row, &link->message->base, wp_slice(NULL, 0));
         wp_copies_for_reply(core, link->row.key, link->message, holder, link->message->lane, true);
-        wp_warning_successor_note(core, link->row.key, link->message, holder);
         (void)wp_message_get(core, link->page_row.key, &link->page_row, &link->page);
         wp_link_wake_at(core, core->now_ms); /* The outbox has had its turn. */
     }
@@ -238,7 +226,6 @@ static void deposit(struct wp_core *core, struct wp_link_text *link)
     ask.is_follow_up =
         link->page->mine && wp_message_is_follow_up(message) && (!was_read || new_holder(link));
     if (ask.is_follow_up) {
-        ask.awaited = awaited_holder(core, link->page);
     }
     ask.sealed = wp_link_seal(core, link, ask.id, &readers);
     if (!core->failed) {

@@ -21,29 +21,29 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/try.h"
-#include "client/core/outbox/channel.h"
-#include "client/core/keys/contacts.h"
-#include "client/core/pages/copies.h"
-#include "client/core/pages/forwards.h"
-#include "client/core/state/effects.h"
-#include "client/core/people/groups.h"
-#include "client/core/sending/held_parts.h"
-#include "client/core/sending/holder.h"
 #include "client/core/history/messages.h"
 #include "client/core/history/order.h"
-#include "client/core/outbox/outbox.h"
-#include "client/core/pages/outcome.h"
-#include "client/core/sending/parts.h"
 #include "client/core/history/photos.h"
-#include "client/core/sending/plain.h"
-#include "client/core/state/questions.h"
-#include "client/core/recall/corrected_page.h"
-#include "client/core/recall/recall.h"
-#include "client/core/status/recall_status.h"
-#include "client/core/status/thread_status.h"
-#include "client/core/sending/seal.h"
+#include "client/core/keys/contacts.h"
+#include "client/core/outbox/channel.h"
+#include "client/core/outbox/outbox.h"
+#include "client/core/pages/copies.h"
+#include "client/core/pages/forwards.h"
+#include "client/core/pages/outcome.h"
 #include "client/core/pages/stat.h"
 #include "client/core/pages/stat_raise.h"
+#include "client/core/people/groups.h"
+#include "client/core/recall/corrected_page.h"
+#include "client/core/recall/recall.h"
+#include "client/core/sending/held_parts.h"
+#include "client/core/sending/holder.h"
+#include "client/core/sending/parts.h"
+#include "client/core/sending/plain.h"
+#include "client/core/sending/seal.h"
+#include "client/core/state/effects.h"
+#include "client/core/state/questions.h"
+#include "client/core/status/recall_status.h"
+#include "client/core/status/thread_status.h"
 #include "proto/address.h"
 #include "proto/mqtt/mqtt.h"
 
@@ -290,8 +290,8 @@ static int entry_refuse(struct wp_core *core, struct wp_outgoing *entry, int err
     /* The next device must not believe that the page was never written, or that a forward has arrived. */
     bool stays_on_page = /* A reply that a system cannot read is still for its page's people. */
         !failed && error == WP_E_PLAIN && letter->thread && letter->thread->is_chosen;
-    if (!failed && (core->policy.history_hours > 0 || stays_on_page) && outgoing->message && !outgoing->replay &&
-        !wp_parts_reached(outgoing, NULL)) {
+    if (!failed && (core->policy.history_hours > 0 || stays_on_page) && outgoing->message &&
+        !outgoing->replay && !wp_parts_reached(outgoing, NULL)) {
         return copy_send(core, outgoing, letter, error);
     }
     /* Of a large team some have it already: the person's other devices show that. */
@@ -626,8 +626,8 @@ static bool entry_try(struct wp_core *core, struct wp_outgoing *entry, bool *ret
     }
     bool recalls_plain =
         entry->recalls && !entry->to_team && recipients.count > 0 && recipients.contacts[0]->plain;
-    if (!recipients.persons && (letter->kind != WP__LETTER__KIND__TEXT || letter->welcome || outgoing->passes) &&
-        !recalls_plain) {
+    if (!recipients.persons &&
+        (letter->kind != WP__LETTER__KIND__TEXT || letter->welcome || outgoing->passes) && !recalls_plain) {
         *ret_removed = wp_outbox_remove(core, entry) == WP_OK; /* programs do not care */
         return false;
     }
@@ -1023,7 +1023,6 @@ void wp_outbox_published(struct wp_core *core, const struct wp_connection_event 
     error = error ? error : wp_outbox_remove(core, entry);
     error = error ? error : wp_order_sent(core, outgoing, letter);
     if (!error) {
-        wp_forward_accepted(core, outgoing, letter);
         wp_correction_accepted(core, outgoing, letter);
         copy_send(core, outgoing, letter, WP_OK);
     }

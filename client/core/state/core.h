@@ -206,7 +206,7 @@ struct wp_queued_link {
     int64_t key, page;
     bool is_recall;
     bool has_photo;
-    bool is_awaited; /* The message reads "Sending". */
+    bool is_awaited;      /* The message reads "Sending". */
     uint8_t awaited_acts; /* Of a page in core->acts: how many of its acts somebody waits for. */
     uint8_t tries;
     uint8_t stale;               /* Refusals because the list had grown. */
@@ -261,7 +261,7 @@ struct wp_core {
     bool up;
     bool is_upgrading; /* Stored messages are being filed (page_upgrade.h). */
     bool is_replaying; /* The delivery at hand is history, and `now_ms` is its time (replay.h). */
-    int failed; /* the transaction is to be given up */
+    int failed;        /* the transaction is to be given up */
     struct wp_core_effect *effects;
     uint32_t effect_count, effect_capacity;
     struct wp_outgoing *outgoing; /* replays, last added first; then the rest in the order of their keys */
@@ -271,9 +271,10 @@ struct wp_core {
     struct wp_question questions[WP_QUESTIONS_MAX];
     uint64_t question_number;
     uint64_t answer_count;
-    uint32_t round_trip_ms; /* Of held_parts.c; 0: not measured yet. */
-    bool prekeys_accepted; /* The cluster has confirmed the last upload. */
-    bool is_cluster_too_old; /* It has named a feature level that this release does not serve at. */
+    uint32_t round_trip_ms;       /* Of held_parts.c; 0: not measured yet. */
+    bool prekeys_accepted;        /* The cluster has confirmed the last upload. */
+    uint32_t feature_level;       /* Of the cluster, as last heard; 0: unknown. */
+    bool is_cluster_too_old;      /* It has named a feature level that this release does not serve at. */
     bool acknowledgements_asked;  /* No stored acknowledgement needs a new RPC now. */
     bool restore_checked;         /* Neither does restore_check.c. */
     struct wp_buffer recalls_due; /* Keys of recalled messages to look at when the turn ends. */
@@ -326,7 +327,8 @@ int wp_row_save(struct wp_core *core, enum wp_table table, struct wp_row *row, c
 int wp_row_head(struct wp_core *core, const struct wp_row *row, const ProtobufCMessageDescriptor *descriptor,
     ProtobufCMessage **ret_head);
 /* Gives the core an empty arena until wp_scope_end, which frees it. A loop over messages that others have
- * written needs this, or they could fill the arena and fail every turn. What was allocated before stays valid. */
+ * written needs this, or they could fill the arena and fail every turn. What was allocated before stays
+ * valid. */
 struct wp_arena wp_scope_begin(struct wp_core *core);
 void wp_scope_end(struct wp_core *core, struct wp_arena outer);
 /* Lowers the arena's limit to what a sound message of this size needs when it is decoded. Returns the limit

@@ -5,11 +5,14 @@
 
 #include "client/core/people/names.h"
 #include "client/core/status/home_status.h"
-#include "client/core/status/homeless/work.h"
+#include "client/core/status/page_facts.h"
+#include "client/core/status/role_status.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
 #include "proto/group_id.h"
 #include "proto/page/query.h"
+
+#define COVER_WAIT_MS 120000U /* The default deadline. No notice says that the last cover is silent. */
 
 static const struct {
     enum wp_status_code code;
@@ -28,41 +31,91 @@ static const struct {
     [WP_HEADLINE_NOT_TAKEN_OVER] = {WP_CODE_UNANSWERED, "", " has not taken over", "not_taken_over"},
 };
 
-/* The notices of a STAT's escalation say more than its status does. */
-static bool shows_escalation(const Wp__HomeMessage *page, const struct wp_work *work)
+static bool has_declined(const Wp__HomeStat *stat, const char *person)
 {
-    return work->is_escalating && (page->mine || wp_stat_can_acknowledge(page)) &&
-           !(work->home.summary.headline == WP_HEADLINE_WAITING && work->home.summary.keeper);
+    for (size_t i = 0; i < stat->n_declines; i++) {
+        if (strcmp(stat->declines[i]->name, person) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The cluster calls a STAT overdue at the first Can't, although a cover's time has only just begun. */
+static struct wp_caption overdue_caption(const struct wp_core *core, const Wp__HomeMessage *page)
+{
+    const Wp__HomeStat *stat = page->stat;
+    if (stat->n_covers == 0 || stat->n_covers > stat->n_declines || stat->lapsed || stat->answer) {
+        return (struct wp_caption){WP_CODE_UNANSWERED, NULL};
+    }
+    const char *cover = stat->covers[stat->n_covers - 1];
+    bool is_silent = page->n_people == 0 && !has_declined(stat, wp_address_of_chat(page->chat));
+    for (size_t i = 0; i < page->n_people; i++) {
+        const Wp__HomePerson *person = page->people[i];
+        is_silent = is_silent ||
+                    (person->state < WP__HOME_STATE__HOME_EXPIRED && !has_declined(stat, person->person));
+    }
+    uint64_t waited_ms = wp_time_distance_ms(core->now_ms, stat->declines[stat->n_declines - 1]->time_ms);
+    if (is_silent || has_declined(stat, cover) || waited_ms >= COVER_WAIT_MS) {
+        return (struct wp_caption){WP_CODE_UNANSWERED, NULL};
+    }
+    return (struct wp_caption){WP_CODE_WAITING, cover};
+}
+
+/* The notices of a STAT's escalation say more than its status does. WP_CODE_NONE if they do not. */
+static struct wp_caption escalation_caption(
+    const struct wp_core *core, const Wp__HomeMessage *page, const struct wp_work *work)
+{
+    const Wp__HomeStat *stat = wp_stat_of(page);
+    bool is_ringing = wp_work_is_ringing(page, work);
+    if (stat->answer && stat->answer->notice_only && !is_ringing && (page->mine || !page->status)) {
+        return (struct wp_caption){WP_CODE_UNANSWERED, stat->answer->name};
+    }
+    if (page->mine && wp_stat_is_overdue(stat)) {
+        return overdue_caption(core, page);
+    }
+    if (page->mine && work->home.summary.headline == WP_HEADLINE_DECLINED) {
+        return (struct wp_caption){WP_CODE_UNANSWERED, NULL};
+    }
+    if (!is_ringing || work->home.summary.keeper || wp_message_address(page).kind == WP_ADDRESS_TEAM) {
+        return (struct wp_caption){WP_CODE_NONE, NULL};
+    }
+    if (work->home.part.is_holder && work->home.part.state == WP_PART_RELIEVED) {
+        return (struct wp_caption){WP_CODE_WAITING, work->home.address};
+    }
+    return (struct wp_caption){WP_CODE_WAITING, core->identity.user};
 }
 
 struct wp_caption wp_home_caption(const struct wp_core *core, const struct wp_row *row,
     const Wp__HomeMessage *page, const struct wp_work *work, enum wp_status_code delivery)
 {
     const struct wp_page_summary *summary = &work->home.summary;
-    bool is_overdue_stat = page->mine && work->is_escalating && wp_stat_is_overdue(wp_stat_of(page));
-    if (shows_escalation(page, work) || is_overdue_stat) {
-        struct wp_caption escalation = wp_homeless_caption(core, row, page, work, delivery);
-        /* An unseen text keeps the page on the list of somebody who has declined it. */
-        if (work->home.part.state == WP_PART_DECLINED && escalation.address &&
-            strcmp(escalation.address, core->identity.user) == 0) {
-            escalation.address = NULL;
+    if (wp_page_ends_by_delivery(row, page) && !work->was_taken) {
+        return (struct wp_caption){WP_CODE_DELIVERED, NULL};
+    }
+    if (wp_page_has_moved_on(page) && summary->headline == WP_HEADLINE_WAITING) {
+        return (struct wp_caption){WP_CODE_WAITING, work->home.address};
+    }
+    if (work->is_escalating) {
+        const struct wp_caption escalation = escalation_caption(core, page, work);
+        if (escalation.code != WP_CODE_NONE) {
+            return escalation;
         }
-        /* The notice that a role has gone can overtake its STAT, so the status says that it has moved on. */
-        if (work->home.part.is_holder && work->home.part.state == WP_PART_RELIEVED &&
-            escalation.address == core->identity.user) {
-            escalation.address = page->status->address;
-        }
-        return escalation;
     }
     struct wp_caption caption = {headlines[summary->headline].code, summary->about};
     bool awaits_addressee =
-        summary->headline == WP_HEADLINE_WAITING || summary->headline == WP_HEADLINE_OVERDUE;
-    if (awaits_addressee && delivery == WP_CODE_UNDELIVERED && !page->status->was_taken &&
-        !page->status->has_answer && (!summary->about || wp_message_had(page, summary->about))) {
-        return (struct wp_caption){WP_CODE_UNDELIVERED, NULL};
+        (summary->headline == WP_HEADLINE_WAITING || summary->headline == WP_HEADLINE_OVERDUE) &&
+        !work->was_taken && !work->home.has_answer;
+    bool is_addressee = !page->status || !summary->about || wp_message_had(page, summary->about);
+    bool is_unsent = row->state == WP__HOME_STATE__HOME_WAITING && delivery == WP_CODE_SENDING;
+    if (awaits_addressee && is_addressee && (delivery == WP_CODE_UNDELIVERED || is_unsent)) {
+        return (struct wp_caption){delivery, NULL};
+    }
+    if (awaits_addressee && page->is_put_away && !work->is_open) {
+        return (struct wp_caption){page->mine ? delivery : WP_CODE_READ, NULL};
     }
     if (summary->headline == WP_HEADLINE_WAITING && !caption.address) {
-        caption.address = page->status->address;
+        caption.address = work->home.address;
     }
     if (summary->headline == WP_HEADLINE_DECLINED && work->home.part.side != WP_SIDE_ASKER) {
         return (struct wp_caption){WP_CODE_WAITING, NULL};
@@ -101,7 +154,7 @@ static struct overtaken overtaken_of(const Wp__HomeMessage *page)
     }
 }
 
-json_t *wp_void_act_note(struct wp_core *core, const Wp__HomeMessage *page, struct wp_caption caption)
+static json_t *void_act_note(struct wp_core *core, const Wp__HomeMessage *page, struct wp_caption caption)
 {
     const Wp__Act *act = page->overtaken_act;
     if (act->kind == WP__ACT__KIND__FORWARD && act->side == WP__PAGE_PART__SIDE__ASKER && caption.address &&
@@ -111,35 +164,97 @@ json_t *wp_void_act_note(struct wp_core *core, const Wp__HomeMessage *page, stru
     return json_string(overtaken_of(page).note);
 }
 
+static json_t *late_note(struct wp_core *core, const struct wp_work *work)
+{
+    const char *what = "Not seen", *link = "by";
+    if (work->home.unseen.is_recalled) {
+        what = "Recall not seen";
+    } else if (work->home.unseen.is_seen) {
+        what = "No answer";
+        link = "from";
+    }
+    if (!work->home.summary.unseen_by) {
+        return json_sprintf("%s: call", what);
+    }
+    return json_sprintf("%s %s %s: call", what, link, name_of(core, work->home.summary.unseen_by));
+}
+
+/* Who stays responsible for a forward, and whether the person who is awaited has gone. */
+static json_t *waiting_note(struct wp_core *core, const struct wp_page_summary *summary)
+{
+    const char *absence = NULL, *keeping = "still with ", *keeper = "";
+    bool is_other = summary->about && strcmp(summary->about, core->identity.user) != 0;
+    if (is_other && (summary->has_gone || summary->keeper) && wp_name_is_signed_out(core, summary->about)) {
+        absence = "has signed out";
+    } else if (is_other && summary->has_gone && !summary->keeper) { /* A successor's shift is yet to begin. */
+        absence = "has gone";
+    }
+    if (summary->keeper && strcmp(summary->keeper, core->identity.user) == 0) {
+        keeping = "still yours";
+    } else if (summary->keeper) {
+        keeper = name_of(core, summary->keeper);
+    }
+    if (absence && summary->keeper) {
+        return json_sprintf("%s %s; %s%s", name_of(core, summary->about), absence, keeping, keeper);
+    }
+    if (absence) {
+        return json_sprintf("%s %s", name_of(core, summary->about), absence);
+    }
+    if (summary->keeper) {
+        return json_sprintf("%s%s", keeping, keeper);
+    }
+    return NULL;
+}
+
 static json_t *note_json(
     struct wp_core *core, const Wp__HomeMessage *page, const struct wp_work *work, struct wp_caption caption)
 {
     const struct wp_page_summary *summary = &work->home.summary;
-    if (work->warning.kind == WP_WARNING_FOLLOW_UP || (work->home.part.alerts & WP_PAGE_ALERT_UNSEEN)) {
-        if (!summary->unseen_by) {
-            return json_string("Not seen: call");
-        }
-        return json_sprintf("Not seen by %s: call", name_of(core, summary->unseen_by));
+    if (wp_page_is_untracked(page)) {
+        return json_string(work->home.needs_call ? "No longer tracked: call" : "No longer tracked");
+    }
+    if (work->home.part.alerts & WP_PAGE_ALERT_UNSEEN) {
+        return late_note(core, work);
     }
     if (page->overtaken_act && !work->is_finished) {
-        return wp_void_act_note(core, page, caption);
+        return void_act_note(core, page, caption);
     }
-    if (caption.code == WP_CODE_UNANSWERED && summary->headline == WP_HEADLINE_OVERDUE && summary->about) {
+    if (caption.code == WP_CODE_UNANSWERED && summary->headline == WP_HEADLINE_OVERDUE && summary->about &&
+        !summary->answerer) {
         return json_sprintf("waiting for %s", name_of(core, summary->about));
     }
     if (summary->headline == WP_HEADLINE_NOT_TAKEN_OVER && work->home.needs_call) {
         return json_string("call");
     }
-    if (summary->keeper && strcmp(summary->keeper, core->identity.user) == 0) {
-        return json_string("still yours");
+    json_t *note = waiting_note(core, summary);
+    if (note || !work->home.unseen.writer || !work->is_open) {
+        return note;
     }
-    if (summary->keeper) {
-        return json_sprintf("still with %s", name_of(core, summary->keeper));
+    return json_string(work->home.unseen.is_recalled ? "Recall not seen yet" : "Not seen yet");
+}
+
+/* Such as "Marta, Ben and you". */
+static json_t *takers_json(struct wp_core *core, const Wp__HomeMessage *page, uint64_t takers)
+{
+    struct wp_page_status_buffer buffer;
+    const struct wp_page_status *status = wp_home_status_get(core, page, &buffer);
+    json_t *names = json_string("");
+    for (uint32_t i = 0; names && i < status->part_count; i++) {
+        if (!(takers >> i & 1)) {
+            continue;
+        }
+        const char *separator = ", ";
+        if (json_string_length(names) == 0) {
+            separator = "";
+        } else if (takers >> i == 1) {
+            separator = " and ";
+        }
+        json_t *longer =
+            json_sprintf("%s%s%s", json_string_value(names), separator, name_of(core, status->parts[i].name));
+        json_decref(names);
+        names = longer;
     }
-    if (work->home.unseen.writer && work->is_open) {
-        return json_string("Not seen yet");
-    }
-    return NULL;
+    return names;
 }
 
 void wp_home_status_complete(struct wp_core *core, const Wp__HomeMessage *page, const struct wp_work *work,
@@ -163,6 +278,15 @@ void wp_home_status_complete(struct wp_core *core, const Wp__HomeMessage *page, 
         json_object_set_new(
             out, "text", json_sprintf("%s%s%s", headlines[summary->headline].before, name, after));
         json_object_del(out, "failed");
+    }
+    if (is_headline && (summary->takers & (summary->takers - 1)) != 0) {
+        json_t *names = takers_json(core, page, summary->takers);
+        json_object_set_new(out, "text", json_sprintf("Taken by %s", names ? json_string_value(names) : ""));
+        json_object_set_new(out, "name", names);
+    }
+    if (caption.code == WP_CODE_UNANSWERED && summary->answerer) {
+        json_object_set_new(
+            out, "text", json_sprintf("Answered by %s, not taken: call", name_of(core, summary->answerer)));
     }
     if (work->home.needs_call) {
         json_object_set_new(out, "failed", json_true());
@@ -188,30 +312,19 @@ static void flag_add(json_t *out, const char *name, bool is_set)
     }
 }
 
-static bool is_take_optional(const Wp__HomeMessage *page)
-{
-    struct wp_page_status status = {.lane = page->lane, .address = wp_address_of_chat(page->chat)};
-    if (page->status) {
-        status.address = page->status->address; /* A forwarded page is in its sender's chat. */
-    }
-    return wp_page_has_home(page) && wp_take_is_optional(&status);
-}
-
 void wp_home_work_json_add(
     struct wp_core *core, const Wp__HomeMessage *page, const struct wp_work *work, json_t *out)
 {
-    bool is_asker = wp_page_side(core, page) == WP_SIDE_ASKER;
-    json_object_set_new(out, "side", json_string(is_asker ? "asker" : "answerer"));
-    flag_add(out, "starts_urgent", wp_work_manner(core, page, work) == WP_MANNER_URGENT);
-    flag_add(
-        out, "take_optional", work->can_take && is_take_optional(page) && !work->home.summary.is_pressed);
+    const struct wp_page_summary *summary = &work->home.summary;
+    json_object_set_new(
+        out, "side", json_string(work->home.part.side == WP_SIDE_ASKER ? "asker" : "answerer"));
+    flag_add(out, "untracked", wp_page_is_untracked(page));
+    flag_add(out, "starts_urgent", summary->manner == WP_MANNER_URGENT);
+    flag_add(out, "chooses_manner", summary->chooses_manner);
+    flag_add(out, "take_optional", work->can_take && work->home.is_take_optional && !summary->is_pressed);
     if (page->overtaken_act) {
         json_object_set_new(out, "too_late", json_string(overtaken_of(page).request));
     }
-    if (!work->home.is_set) {
-        return;
-    }
-    const struct wp_page_summary *summary = &work->home.summary;
     flag_add(out, "answered", summary->headline == WP_HEADLINE_ANSWERED);
     flag_add(out, "settled", summary->is_settled && work->is_open && !summary->owes_reply);
     flag_add(out, "pressed", summary->is_pressed && page->lane == WP__LANE__ROUTINE);
@@ -220,7 +333,81 @@ void wp_home_work_json_add(
     if (work->home.part.alerts != 0 && headlines[summary->headline].returned) {
         json_object_set_new(out, "came_back", json_string(headlines[summary->headline].returned));
     }
-    if (work->home.unseen.writer) {
+    if (work->home.unseen.writer && !work->home.unseen.is_seen) {
         json_object_set_new(out, "not_seen", not_seen_json(core, work));
     }
+}
+
+/* It names this user from the moment of their own Done. */
+static json_t *done_json(
+    struct wp_core *core, const Wp__HomeMessage *page, const struct wp_page_status *status)
+{
+    const struct wp_page_summary summary = wp_page_summary_get(status, core->identity.user);
+    const struct wp_page_part *finisher = summary.part;
+    if (summary.headline == WP_HEADLINE_DONE) {
+        finisher = wp_part_find(status, summary.about);
+    }
+    if (!finisher || finisher->state != WP_PART_DONE || !finisher->has_taken) {
+        return NULL;
+    }
+    json_t *out = wp_person_json(core, finisher->name);
+    json_object_set_new(out, "time", json_integer((json_int_t)finisher->time_ms));
+    flag_add(out, "verified", !wp_home_claim_is_unproven(core, page, finisher->name));
+    return out;
+}
+
+/* Whether a forward of this user's stands, and they have not been asked since. */
+static bool is_handed_on(const struct wp_page_status *status, const struct wp_page_part *own)
+{
+    for (const struct wp_page_text *text = status->texts; text < status->texts + status->text_count; text++) {
+        if (text->is_recalled || text->number < own->turn || strcmp(text->writer, own->name) != 0) {
+            continue;
+        }
+        for (uint32_t i = 0; i < status->part_count; i++) {
+            if (text->reader || (status->parts[i].due_ms != 0 && status->parts[i].turn == text->number)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static void forwards_add(struct wp_core *core, const struct wp_page_status *status, json_t *out)
+{
+    json_t *list = json_array();
+    for (const struct wp_page_part *part = status->parts; part < status->parts + status->part_count; part++) {
+        bool has_lapsed = part->state == WP_PART_RELIEVED && part->opened_ms == 0;
+        if (part->due_ms != 0 && !has_lapsed && strcmp(part->name, status->sender) != 0) {
+            json_t *reader = wp_person_json(core, part->name);
+            json_object_set_new(reader, "read", json_boolean(part->opened_ms != 0));
+            json_array_append_new(list, reader);
+        }
+    }
+    if (json_array_size(list) > 0) {
+        json_object_set(out, "forwards", list);
+    }
+    json_decref(list);
+}
+
+void wp_page_parts_json_add(
+    struct wp_core *core, const Wp__HomeMessage *page, const struct wp_work *work, json_t *out)
+{
+    struct wp_page_status_buffer buffer;
+    const struct wp_page_status *status = wp_home_status_get(core, page, &buffer);
+    flag_add(out, "taken", work->is_own && !wp_stat_of(page)->cover_sender[0]);
+    flag_add(out, "handed_on", is_handed_on(status, &work->home.part));
+    json_object_set_new(out, "done", done_json(core, page, status));
+    if (page->mine) {
+        forwards_add(core, status, out);
+    }
+    if (work->warning.kind == WP_WARNING_NONE) {
+        return;
+    }
+    json_t *shown = wp_peer_json(core, work->warning.awaited);
+    json_object_set_new(shown, "time", json_integer((json_int_t)work->warning.time_ms));
+    if (work->warning.kind == WP_WARNING_FOLLOW_UP) {
+        json_object_set_new(shown, "follow_up", json_integer(work->home.unseen.tag));
+        flag_add(shown, "opened", work->home.unseen.is_seen);
+    }
+    json_object_set_new(out, work->warning.kind == WP_WARNING_FORWARD ? "returned" : "unopened", shown);
 }

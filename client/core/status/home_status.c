@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "client/core/people/groups.h"
-#include "client/core/status/homeless/event_log.h"
+#include "client/core/status/page_facts.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
 
@@ -11,16 +11,15 @@
 
 bool wp_page_has_home(const Wp__HomeMessage *page)
 {
-    return wp_message_is_page(page) && !page->is_homeless && !page->is_untracked && !page->recall &&
-           !wp_stat_of(page)->withdrawn && strcmp(page->from, WP_SERVICE_NAME) != 0 &&
-           !(page->mine && page->sealing == WP__SEALING__PLAIN);
+    return wp_message_is_page(page) && !page->is_untracked && !page->recall && !wp_stat_of(page)->withdrawn &&
+           strcmp(page->from, WP_SERVICE_NAME) != 0 && !(page->mine && page->sealing == WP__SEALING__PLAIN);
 }
 
 bool wp_page_awaits_home(const Wp__HomeMessage *page)
 {
     const Wp__HomeAct *first = page->acts[0];
     return wp_page_has_home(page) || first->act->kind == WP__ACT__KIND__LEAVE ||
-           (!page->is_homeless && first->act->kind == WP__ACT__KIND__FORWARD && first->was_offered);
+           (!page->is_untracked && first->act->kind == WP__ACT__KIND__FORWARD && first->was_offered);
 }
 
 bool wp_page_has_unsent_act(const Wp__HomeMessage *page)
@@ -55,29 +54,32 @@ static void unsent_apply(struct wp_page_status *status, const Wp__HomeAct *queue
     if (act.manner != WP_MANNER_NO_TEXT && wp_text_index(status, act.tag) < status->text_count) {
         return; /* The status has overtaken the reply to the RPC. */
     }
-    enum wp_act_verdict verdict = wp_page_status_judge(status, &act, queued->act->basis);
-    if (verdict == WP_ACT_OVERTAKEN) {
-        act = wp_act_void(act);
-    }
-    if (verdict != WP_ACT_NO_ROOM) {
-        wp_page_status_apply(status, &act);
-    }
+    wp_page_act_predict(status, act, queued->act->basis);
 }
 
-bool wp_home_status_get(
-    const struct wp_core *core, const Wp__HomeMessage *page, struct wp_page_status_buffer *ret_buffer)
+static const struct wp_page_status *status_get(const struct wp_core *core, const struct wp_row *row,
+    const Wp__HomeMessage *page, struct wp_page_status_buffer *buffer)
 {
-    if (!page->status || !wp_page_status_decode(page->status, ret_buffer)) {
-        return false;
-    }
+    struct wp_page_status *status = wp_page_facts_apply(core, row, page, buffer);
     for (size_t i = 0; i < page->n_acts; i++) {
-        unsent_apply(&ret_buffer->status, page->acts[i]);
+        unsent_apply(status, page->acts[i]);
     }
-    struct wp_page_part *own = wp_part_find(&ret_buffer->status, core->identity.user);
-    if (own && wp_stat_of(page)->dismissed) {
+    if (page->finished_ms != 0 && !wp_page_has_home(page)) {
+        const struct wp_page_act done = {
+            WP_ACT_DONE, .person = core->identity.user, .seen = UINT64_MAX, .time_ms = page->finished_ms};
+        wp_page_act_predict(status, done, status->number);
+    }
+    struct wp_page_part *own = wp_part_find(status, core->identity.user);
+    if (own && (wp_stat_of(page)->dismissed || page->is_put_away)) {
         own->alerts = 0;
     }
-    return true;
+    return status;
+}
+
+const struct wp_page_status *wp_home_status_get(
+    const struct wp_core *core, const Wp__HomeMessage *page, struct wp_page_status_buffer *ret_buffer)
+{
+    return status_get(core, NULL, page, ret_buffer);
 }
 
 bool wp_page_has_alert(const struct wp_core *core, const Wp__HomeMessage *page)
@@ -93,14 +95,8 @@ bool wp_page_has_alert(const struct wp_core *core, const Wp__HomeMessage *page)
 enum wp_side wp_page_side(const struct wp_core *core, const Wp__HomeMessage *page)
 {
     struct wp_page_status_buffer buffer;
-    const char *user = core->identity.user;
-    if (!wp_home_status_get(core, page, &buffer)) {
-        if (page->mine || wp_page_has_only_added(page, user)) {
-            return WP_SIDE_ASKER;
-        }
-        return WP_SIDE_ANSWERER;
-    }
-    const struct wp_page_part *own = wp_part_find(&buffer.status, user);
+    const struct wp_page_part *own =
+        wp_part_find(wp_home_status_get(core, page, &buffer), core->identity.user);
     if (!own) {
         return WP_SIDE_ANSWERER;
     }
@@ -110,10 +106,7 @@ enum wp_side wp_page_side(const struct wp_core *core, const Wp__HomeMessage *pag
 const char *wp_page_next_asker(const struct wp_core *core, const Wp__HomeMessage *page)
 {
     struct wp_page_status_buffer buffer;
-    if (!wp_home_status_get(core, page, &buffer)) {
-        return NULL;
-    }
-    const struct wp_page_status *status = &buffer.status;
+    const struct wp_page_status *status = wp_home_status_get(core, page, &buffer);
     const struct wp_page_part *sender = wp_part_find(status, status->sender);
     if (!sender || (sender->state != WP_PART_RELIEVED && !sender->has_gone)) {
         return NULL;
@@ -127,92 +120,30 @@ const char *wp_page_next_asker(const struct wp_core *core, const Wp__HomeMessage
     return NULL;
 }
 
-/* The released members know nothing of the sender, nor of somebody whom only the cluster has asked. */
-static enum wp_assignee_state state_of(const struct wp_page_status *status, const struct wp_page_part *part)
+bool wp_part_is_named(const struct wp_page_status *status, const struct wp_page_part *part)
 {
-    static const enum wp_assignee_state states[WP_PART_STATES] = {[WP_PART_ASKED] = WP_ASSIGNEE_ASKED,
-        [WP_PART_TAKEN] = WP_ASSIGNEE_TAKEN,
-        [WP_PART_DONE] = WP_ASSIGNEE_DONE,
-        [WP_PART_DECLINED] = WP_ASSIGNEE_DECLINED,
-        [WP_PART_RELIEVED] = WP_ASSIGNEE_RELIEVED};
-    bool is_silent = part->turn == 0 && !part->has_taken && part->state != WP_PART_DECLINED;
-    if (strcmp(part->name, status->sender) == 0 || is_silent) {
-        return WP_ASSIGNEE_NONE;
-    }
-    if (wp_part_is_pending(part) && part->is_late) {
-        return WP_ASSIGNEE_RETURNED;
-    }
-    return states[part->state];
+    bool has_acted = part->has_taken || part->state == WP_PART_DECLINED;
+    return (part->turn > 0 || has_acted) && wp_address_valid(part->name) &&
+           strcmp(part->name, status->sender) != 0;
 }
 
-static struct wp_assignee assignee_of(
-    const struct wp_page_status *status, const struct wp_page_part *part, const char *user)
+bool wp_part_is_engaged(const struct wp_page_status *status, const struct wp_page_part *part)
 {
-    struct wp_assignee assignee = {.person = part->name,
-        .state = state_of(status, part),
-        .forwarder = part->forwarder,
-        .is_added = part->side == WP_SIDE_ASKER && strcmp(part->name, status->sender) != 0};
-    if (assignee.state == WP_ASSIGNEE_RETURNED && strcmp(part->name, user) == 0) {
-        assignee.state = WP_ASSIGNEE_ASKED;
-    }
-    /* A change of shift restarts no alarm that was answered. */
-    assignee.rings = wp_part_is_pending(part) && part->side == WP_SIDE_ANSWERER &&
-                     !(part->is_hand_over && status->was_taken);
-    return assignee;
+    return part && wp_part_is_named(status, part) && (wp_part_is_open(part) || part->state == WP_PART_DONE) &&
+           !(wp_part_is_pending(part) && part->is_late);
 }
 
-static bool has_confirmed_withdrawal(const Wp__HomeMessage *page)
+bool wp_page_awaits_reader(const struct wp_core *core, const Wp__HomeMessage *page)
 {
-    for (size_t i = 0; i < page->n_events; i++) {
-        if (page->events[i]->kind == WP_EVENT(HIDDEN) && !page->events[i]->is_acted) {
+    struct wp_page_status_buffer buffer;
+    const struct wp_page_status *status = wp_home_status_get(core, page, &buffer);
+    for (const struct wp_page_part *part = status->parts; part < status->parts + status->part_count; part++) {
+        if (wp_part_is_pending(part) && part->opened_ms == 0 && wp_page_has_home(page) &&
+            wp_time_distance_ms(core->now_ms, part->time_ms) < WP_SHIFT_MS) {
             return true;
         }
     }
     return false;
-}
-
-static bool assignment_from_status(
-    const struct wp_core *core, const Wp__HomeMessage *page, struct wp_assignment *ret_assignment)
-{
-    struct wp_page_status_buffer buffer;
-    if (!wp_home_status_get(core, page, &buffer)) {
-        return false;
-    }
-    const struct wp_page_status *status = &buffer.status;
-    const char *user = core->identity.user;
-    *ret_assignment = (struct wp_assignment){.count = 1,
-        .people[0].person = user,
-        .was_taken = status->was_taken,
-        .is_ended = status->is_ended,
-        .is_hidden = has_confirmed_withdrawal(page)};
-    for (const struct wp_page_part *part = status->parts; part < status->parts + status->part_count; part++) {
-        if (strcmp(part->name, user) == 0) {
-            ret_assignment->people[0] = assignee_of(status, part, user);
-            ret_assignment->is_hidden = ret_assignment->is_hidden || part->is_hidden;
-        } else if (wp_address_valid(part->name) && ret_assignment->count < WP_ASSIGNEES_MAX) {
-            ret_assignment->people[ret_assignment->count++] = assignee_of(status, part, user);
-        }
-    }
-    return true;
-}
-
-void wp_assignment_get(
-    const struct wp_core *core, const Wp__HomeMessage *page, struct wp_assignment *ret_assignment)
-{
-    if (!assignment_from_status(core, page, ret_assignment)) {
-        wp_events_replay(core, page, ret_assignment);
-    }
-}
-
-/* The key of the sender's follow-up with this tag, or 0. */
-static int64_t follow_up_key(const Wp__HomeMessage *page, uint32_t tag)
-{
-    for (size_t i = 0; i < page->n_events; i++) {
-        if (page->events[i]->kind == WP_EVENT(FOLLOWED_UP) && page->events[i]->tag == tag) {
-            return page->events[i]->reply;
-        }
-    }
-    return 0;
 }
 
 /* The released members `unopened` and `returned`. */
@@ -222,14 +153,14 @@ static struct wp_warning warning_of(
     /* A forward shows that the page was opened, so it counts even while the page is overdue. */
     const struct wp_page_part *reader = wp_forward_late_for(status, summary->part);
     if (reader && summary->part->alerts & WP_PAGE_ALERT_NOT_TAKEN_OVER) {
-        return (struct wp_warning){WP_WARNING_FORWARD, reader->name, reader->name, reader->due_ms, 0};
+        return (struct wp_warning){WP_WARNING_FORWARD, reader->name, reader->due_ms};
     }
     if (summary->headline == WP_HEADLINE_OVERDUE && (status->lane != WP__LANE__STAT || !page->mine)) {
         const char *awaited = status->address;
         if (summary->about) {
             awaited = summary->about;
         }
-        return (struct wp_warning){WP_WARNING_PAGE, awaited, NULL, status->due_ms, 0};
+        return (struct wp_warning){WP_WARNING_PAGE, awaited, status->due_ms};
     }
     if (summary->part->alerts & WP_PAGE_ALERT_UNSEEN && summary->unseen) {
         const char *awaited = status->address;
@@ -239,8 +170,7 @@ static struct wp_warning warning_of(
         } else if (asker && summary->unseen->side == WP_SIDE_ANSWERER) {
             awaited = asker->name; /* The asker has opened the answer after going. */
         }
-        return (struct wp_warning){WP_WARNING_FOLLOW_UP, awaited, awaited, summary->unseen->due_ms,
-            follow_up_key(page, summary->unseen->tag)};
+        return (struct wp_warning){WP_WARNING_FOLLOW_UP, awaited, summary->unseen->due_ms};
     }
     return (struct wp_warning){0};
 }
@@ -255,17 +185,53 @@ static uint64_t version_of(const struct wp_page_status *status, enum wp_side sid
     return 2 * count;
 }
 
-/* Adds what only this device knows: whether it has the text, and whether a STAT rings here. */
-static void actions_set(const struct wp_row *row, const Wp__HomeMessage *page,
-    const struct wp_page_summary *summary, struct wp_work *work)
+static struct wp_home_view view_of(
+    const struct wp_page_status *status, const struct wp_page_summary *summary, const char *user)
 {
-    bool has_text = wp_page_has_text(row, page);
+    struct wp_home_view view = {.has_answer = status->has_answer,
+        .is_take_optional = wp_take_is_optional(status),
+        .address = status->address,
+        .summary = *summary,
+        .part = *summary->part};
+    const char *finisher = NULL;
+    for (const struct wp_page_part *part = status->parts; part < status->parts + status->part_count; part++) {
+        if (part->side != WP_SIDE_ANSWERER || part->state == WP_PART_RELIEVED) {
+            continue;
+        }
+        if (part->is_holder && !wp_part_is_pending(part)) {
+            view.holder = part->name;
+        }
+        if (part->state == WP_PART_TAKEN && !view.taker) {
+            view.taker = part->name;
+        }
+        if (part->has_taken && strcmp(part->name, user) != 0 && (!finisher || part->state == WP_PART_TAKEN)) {
+            finisher = part->name;
+        }
+    }
+    view.former_taker = finisher;
+    if (summary->unseen) {
+        view.unseen = *summary->unseen;
+    }
+    view.summary.part = NULL; /* These point into the status. */
+    view.summary.unseen = NULL;
+    return view;
+}
+
+/* Adds what only this device knows: whether it has the text, and whether a STAT rings here. */
+static void actions_set(const struct wp_row *row, const Wp__HomeMessage *page, struct wp_work *work)
+{
+    const struct wp_page_summary *summary = &work->home.summary;
+    bool has_text = wp_page_has_text(row, page), is_queued = row->state == WP__HOME_STATE__HOME_WAITING;
     work->can_forward = has_text && !wp_message_stays_in_group(page) &&
-                        (!wp_stat_of(page)->closed || work->assignment.was_taken);
+                        (!wp_stat_of(page)->closed || work->was_taken) && !(work->is_escalating && is_queued);
     work->can_take = has_text && summary->can_take;
     work->can_decline = has_text && summary->can_decline;
-    work->can_finish = has_text && summary->can_finish;
-    work->can_hide = summary->can_hide || (!has_text && work->is_open);
+    work->can_finish = has_text && summary->can_finish && work->is_open && !is_queued;
+    work->can_hide = work->is_open && (summary->can_hide || !has_text || wp_page_has_moved_on(page));
+    if (wp_page_is_untracked(page)) {
+        work->can_take = work->can_decline = work->home.summary.can_thank = false;
+        work->can_finish = has_text && work->is_open;
+    }
     if (page->mine && work->is_escalating) {
         work->can_finish = wp_stat_can_close(row, page);
     } else if (work->is_escalating && wp_stat_can_acknowledge(page)) {
@@ -276,49 +242,81 @@ static void actions_set(const struct wp_row *row, const Wp__HomeMessage *page,
     }
 }
 
-bool wp_home_work_get(
-    const struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *page, struct wp_work *work)
+/* Whoever has acted on a text must confirm that it no longer stands. */
+static void withdrawal_set(
+    const struct wp_page_status *status, const Wp__HomeMessage *page, struct wp_work *work)
 {
-    struct wp_page_status_buffer buffer;
-    if (!wp_home_status_get(core, page, &buffer)) {
-        return false;
-    }
-    const struct wp_page_status *status = &buffer.status;
-    const struct wp_page_summary summary = wp_page_summary_get(status, core->identity.user);
-    work->is_escalating = wp_page_status_is_escalating(status) && (work->is_escalating || !page->mine) &&
-                          !wp_stat_of(page)->closed && !wp_stat_is_taken(wp_stat_of(page));
-    work->is_forwarding = summary.is_forwarding;
-    /* Another person's opening finishes a system's page, but does not show it to this user. */
-    bool is_unread = work->ends_by_opening && wp_row_is_unread(row) && !status->was_taken;
-    work->is_open = summary.is_open || wp_work_is_ringing(page, work) ||
-                    (is_unread && summary.part->state == WP_PART_DONE);
-    work->is_finished = summary.is_finished && !work->is_open;
-    work->follows_role = summary.part->is_holder && wp_page_status_follows_role(status) && !page->mine &&
-                         wp_time_distance_ms(core->now_ms, status->changed_ms) < WP_SHIFT_MS;
-    work->warning = warning_of(page, status, &summary);
-    work->version = version_of(status, summary.part->side);
-    actions_set(row, page, &summary, work);
-    work->home = (struct wp_home_view){.is_set = true, .summary = summary, .part = *summary.part};
-    /* The caption of this user's own open STAT decides whether to call. */
-    work->home.needs_call = wp_part_needs_call(status, summary.part) && !(page->mine && work->is_escalating);
-    if (summary.unseen) {
-        work->home.unseen = *summary.unseen;
-    }
-    work->home.summary.part = NULL; /* These point into the buffer. */
-    work->home.summary.unseen = NULL;
-    return true;
+    const struct wp_page_part *own = &work->home.part;
+    bool has_acted =
+        (wp_part_is_named(status, own) && own->state == WP_PART_DONE) || wp_stat_of(page)->was_opened;
+    bool is_asked_anew = page->corrected_by != 0 && own->state == WP_PART_ASKED;
+    work->is_open = !page->is_put_away && !own->is_hidden && (has_acted || (work->is_own && !is_asked_anew));
+    work->is_finished = true;
+    work->can_finish = work->is_open;
+    work->version++;
+    work->home = (struct wp_home_view){.address = status->address, .holder = work->home.holder, .part = *own};
+    work->home.part.alerts = 0;
+    work->home.summary.manner = WP_MANNER_NORMAL;
 }
 
-enum wp_manner wp_work_manner(
-    const struct wp_core *core, const Wp__HomeMessage *page, const struct wp_work *work)
+static bool follows_role(const struct wp_core *core, const struct wp_page_status *status,
+    const struct wp_row *row, const Wp__HomeMessage *page)
 {
-    if (work->home.is_set) {
-        return work->home.summary.manner;
+    /* Without a status, only the cluster knows whether an opened page still follows. */
+    bool is_known = page->status || (page->follows_role && row->state == WP__HOME_STATE__HOME_NEW);
+    return is_known && !wp_page_is_untracked(page) && wp_page_status_follows_role(status) &&
+           wp_time_distance_ms(core->now_ms, status->changed_ms) < WP_SHIFT_MS;
+}
+
+struct wp_work wp_home_work_get(
+    const struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *page)
+{
+    struct wp_page_status_buffer buffer;
+    const struct wp_page_status *status = status_get(core, row, page, &buffer);
+    const struct wp_page_summary summary = wp_page_summary_get(status, core->identity.user);
+    const struct wp_page_part *own = summary.part;
+    bool is_put_away = page->is_put_away || (page->finished_ms != 0 && !wp_page_has_home(page));
+    struct wp_work work = {.home = view_of(status, &summary, core->identity.user),
+        .was_taken = status->was_taken,
+        .is_own = wp_part_is_named(status, own) && wp_part_is_open(own) && !own->is_hidden && !is_put_away,
+        .is_withdrawn = page->recall || wp_stat_of(page)->withdrawn,
+        .is_forwarding = summary.is_forwarding,
+        .version = version_of(status, own->side)};
+    if (work.is_withdrawn) {
+        withdrawal_set(status, page, &work);
+        return work;
     }
-    if (page->lane != WP__LANE__ROUTINE && !work->is_finished && wp_page_side(core, page) == WP_SIDE_ASKER) {
-        return WP_MANNER_URGENT;
+    /* A change of shift restarts no alarm that was answered. */
+    work.is_forwarded_stat = page->lane == WP__LANE__STAT && wp_page_has_home(page) &&
+                             !wp_stat_of(page)->closed && work.is_own && !work.is_forwarding &&
+                             wp_part_is_pending(own) && own->side == WP_SIDE_ANSWERER &&
+                             !(own->is_hand_over && status->was_taken);
+    if (!row) {
+        return work;
     }
-    return WP_MANNER_NORMAL;
+    work.is_escalating = wp_page_status_is_escalating(status) && !wp_stat_of(page)->closed;
+    if (page->mine) {
+        work.is_escalating = work.is_escalating && wp_stat_awaits_answer(row, page);
+    } else if (wp_stat_of(page)->forwarded && !page->status) {
+        work.is_escalating = false; /* Only the status can say that nobody has taken a forwarded STAT. */
+    }
+    /* Another person's opening finishes a system's page, but does not show it to this user. */
+    bool is_unread = status->from_system && page->lane != WP__LANE__STAT && wp_row_is_unread(row) &&
+                     !status->was_taken && own->state == WP_PART_DONE;
+    work.is_open = ((summary.is_open || is_unread) && !is_put_away) || wp_work_is_ringing(page, &work) ||
+                   (page->mine && work.is_escalating);
+    work.is_finished = summary.is_finished && !work.is_open;
+    work.follows_role = own->is_holder && follows_role(core, status, row, page);
+    work.warning = warning_of(page, status, &summary);
+    /* The caption of this user's own open STAT decides whether to call. */
+    work.home.needs_call = wp_part_needs_call(status, own) && !(page->mine && work.is_escalating);
+    actions_set(row, page, &work);
+    return work;
+}
+
+enum wp_manner wp_work_manner(const struct wp_core *, const Wp__HomeMessage *, const struct wp_work *work)
+{
+    return work->home.summary.manner;
 }
 
 bool wp_home_claim_is_unproven(const struct wp_core *core, const Wp__HomeMessage *page, const char *person)

@@ -54,44 +54,25 @@ void wp_progress_advance(
     }
 }
 
-/* The address that a page without a status waits for, or NULL if that has declined. */
-static const char *addressee_of(const Wp__HomeMessage *page, const struct wp_work *work)
-{
-    const char *address = wp_assignment_find_answerer(&work->assignment, WP_ASSIGNEE_ASKED);
-    if (!address) {
-        address = wp_page_holder(page);
-    }
-    if (!address) {
-        address = wp_address_of_chat(page->chat);
-    }
-    if (wp_assignment_state(&work->assignment, address) == WP_ASSIGNEE_DECLINED) {
-        return NULL;
-    }
-    return address;
-}
-
-static const char *awaited_of(const Wp__HomeMessage *page, const struct wp_work *work)
+static const char *awaited_of(const struct wp_work *work)
 {
     const struct wp_page_summary *summary = &work->home.summary;
-    if (!work->home.is_set) {
-        return addressee_of(page, work);
-    }
-    if (page->status->has_answer ||
+    if (work->home.has_answer ||
         (summary->headline != WP_HEADLINE_WAITING && summary->headline != WP_HEADLINE_OVERDUE)) {
         return NULL;
     }
     if (summary->about) {
         return summary->about;
     }
-    return page->status->address;
+    return work->home.address;
 }
 
 struct wp_progress wp_progress_get(const struct wp_core *core, const struct wp_row *row,
     const Wp__HomeMessage *page, const struct wp_work *work)
 {
     struct wp_progress progress = {0};
-    const char *awaited = awaited_of(page, work);
-    if (!awaited || !work->is_open || work->is_withdrawn || work->assignment.was_taken ||
+    const char *awaited = awaited_of(work);
+    if (!awaited || !work->is_open || work->is_withdrawn || work->was_taken ||
         wp_page_side(core, page) != WP_SIDE_ASKER) {
         return progress;
     }

@@ -11,14 +11,13 @@ bool wp_page_awaits_taker(const struct wp_core *core, const struct wp_row *row, 
 {
     struct wp_work work;
     wp_work_get(core, row, page, &work);
-    if (work.is_escalating || !work.assignment.was_taken) {
+    if (work.is_escalating || !work.was_taken) {
         return true;
     }
     if (work.is_finished) {
         return false;
     }
-    return work.assignment.awaits_addressee || wp_assignment_find(&work.assignment, WP_ASSIGNEE_ASKED) ||
-           !wp_assignment_find(&work.assignment, WP_ASSIGNEE_TAKEN);
+    return !work.home.taker || work.home.summary.keeper;
 }
 
 bool wp_page_awaits_own_answer(

@@ -2,7 +2,7 @@
 #ifndef WP_CLIENT_CORE_STATUS_SIGNED_OUT_H
 #define WP_CLIENT_CORE_STATUS_SIGNED_OUT_H
 
-#include "client/core/status/assignment.h"
+#include "client/core/status/thread_status.h"
 
 /* Whether the person, for whom the message is in this state, has not read it and has signed out. */
 bool wp_reader_has_signed_out(struct wp_core *core, const char *person, int64_t state);

@@ -99,18 +99,6 @@ bool wp_stat_can_close(const struct wp_row *row, const Wp__HomeMessage *message)
     return !queued && wp_stat_awaits_answer(row, message);
 }
 
-bool wp_stat_awaits_reader(const Wp__HomeMessage *message, uint64_t now_ms)
-{
-    const Wp__HomeStat *stat = message->stat;
-    for (size_t i = 0; stat && !stat->done && !message->recall && i < stat->n_forwards; i++) {
-        if (stat->forwards[i]->kind == WP__HOME_NOTICE__KIND__NOTIFIED &&
-            wp_time_distance_ms(now_ms, stat->forwards[i]->time_ms) < WP_SHIFT_MS) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool has_arrived(int64_t state)
 {
     return state == WP__HOME_STATE__HOME_DELIVERED || state == WP__HOME_STATE__HOME_READ;
@@ -172,19 +160,6 @@ static json_t *notices_json(
     return list;
 }
 
-static json_t *forwards_json(struct wp_core *core, const Wp__HomeStat *stat)
-{
-    json_t *list = json_array();
-    for (size_t i = 0; i < stat->n_forwards; i++) {
-        const Wp__HomeNotice *entry = stat->forwards[i];
-        json_t *person = json_pack(
-            "{s:s, s:b}", "person", entry->name, "read", entry->kind != WP__HOME_NOTICE__KIND__NOTIFIED);
-        wp_name_add(core, person, "name", entry->name);
-        json_array_append_new(list, person);
-    }
-    return list;
-}
-
 static json_t *answer_json(struct wp_core *core, const Wp__HomeStat *stat)
 {
     const Wp__HomeNotice *answer = stat->answer;
@@ -237,18 +212,6 @@ void wp_stat_json_add(
     }
     if (stat->n_takers > 0) {
         json_object_set_new(out, "takers", notices_json(core, stat, stat->takers, stat->n_takers));
-    }
-    if (stat->n_forwards > 0) {
-        json_object_set_new(out, "forwards", forwards_json(core, stat));
-    }
-    if (stat->handed_on) {
-        json_object_set_new(out, "handed_on", json_true());
-    }
-    if (stat->assigned) {
-        json_object_set_new(out, "taken", json_true());
-    }
-    if (stat->done) {
-        json_object_set_new(out, "done", notice_json(core, stat, stat->done));
     }
     if (stat->n_covers > 0) {
         json_object_set_new(out, "told", told_json(core, stat));

@@ -40,8 +40,6 @@ bool wp_stat_is_set_aside(const Wp__HomeStat *stat);
 bool wp_stat_awaits_answer(const struct wp_row *row, const Wp__HomeMessage *message);
 /* The same, unless its closing is queued. */
 bool wp_stat_can_close(const struct wp_row *row, const Wp__HomeMessage *message);
-/* Whether this user's page was forwarded during this shift to somebody who has not confirmed reading it. */
-bool wp_stat_awaits_reader(const Wp__HomeMessage *message, uint64_t now_ms);
 /* Whether a device of a recipient has this user's message. An outsider's copy says nothing about a team. */
 bool wp_stat_reached_somebody(const struct wp_row *row, const Wp__HomeMessage *message);
 /* Whether this user's urgent message has failed or was reported as delayed, and has reached nobody since. */

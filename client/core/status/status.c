@@ -9,8 +9,6 @@
 #include "client/core/people/names.h"
 #include "client/core/status/home_caption.h"
 #include "client/core/status/home_status.h"
-#include "client/core/status/homeless/event_log.h"
-#include "client/core/status/homeless/work.h"
 #include "client/core/status/link_status.h"
 #include "client/core/status/proof.h"
 #include "client/core/status/role_status.h"
@@ -117,23 +115,11 @@ static enum wp_status_code delivery_of(
     return code == WP_CODE_SENT && *ret_reached > 0 ? WP_CODE_DELIVERED : code;
 }
 
-static bool is_escalating(const struct wp_row *row, const Wp__HomeMessage *page)
-{
-    const Wp__HomeStat *stat = wp_stat_of(page);
-    if (page->mine) {
-        return wp_stat_awaits_answer(row, page);
-    }
-    if (page->lane != WP__LANE__STAT || stat->closed || wp_stat_is_taken(stat)) {
-        return false;
-    }
-    return !stat->forwarded || (page->was_escalating && stat->n_statements == 0);
-}
-
 /* The group refuses a former member's acts. Others rely on what they have taken or sent, so that stays listed
  * until they hide it. */
-static void former_member_limit(const struct wp_core *core, const Wp__HomeMessage *page, struct wp_work *work)
+static void former_member_limit(const Wp__HomeMessage *page, struct wp_work *work)
 {
-    bool is_own = page->mine || wp_assignment_has_taker(&work->assignment, core->identity.user);
+    bool is_own = page->mine || work->home.part.has_taken;
     if (!is_own || wp_stat_of(page)->dismissed) {
         work->is_open = work->is_escalating = work->home.summary.needs_person = false;
     }
@@ -144,28 +130,15 @@ static void former_member_limit(const struct wp_core *core, const Wp__HomeMessag
 void wp_work_get(const struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *page,
     struct wp_work *ret_work)
 {
-    struct wp_work work = {0};
-    wp_assignment_get(core, page, &work.assignment);
-    work.is_withdrawn = page->recall || wp_stat_of(page)->withdrawn;
-    work.is_escalating = !work.is_withdrawn && is_escalating(row, page);
-    /* A notice without the text asks for a telephone call, which opening it does not make. */
-    work.ends_by_opening = !page->mine && page->lane != WP__LANE__STAT &&
-                           page->sealing != WP__SEALING__DEVICE && !page->unverified && !page->service &&
-                           !page->lost && !wp_copy_is_unproven(page);
-    work.is_forwarding = wp_assignment_is_forwarding(&work.assignment, core->identity.user);
-    work.is_forwarded_stat = wp_forwarded_stat_rings(page, &work.assignment);
-    if (work.is_withdrawn || !wp_home_work_get(core, row, page, &work)) {
-        wp_homeless_work_get(core, row, page, &work);
-    }
+    struct wp_work work = wp_home_work_get(core, row, page);
     if (page->is_from_former_group && wp_page_has_home(page)) {
-        former_member_limit(core, page, &work);
+        former_member_limit(page, &work);
     }
     *ret_work = work;
 }
 
 /* How this user's own last answer stands, until it has left the device; otherwise WP_CODE_NONE. */
-static enum wp_status_code answer_progress(
-    const struct wp_core *core, int64_t key, const Wp__HomeMessage *page, const json_t *shown)
+static enum wp_status_code answer_progress(const Wp__HomeMessage *page, const json_t *shown)
 {
     static const char *const answers[] = {"acknowledged", "declined_here", "closing"};
     for (size_t i = 0; i < sizeof answers / sizeof answers[0]; i++) {
@@ -175,18 +148,6 @@ static enum wp_status_code answer_progress(
         }
     }
     if (wp_page_has_unsent_act(page)) {
-        return WP_CODE_SENDING;
-    }
-    for (size_t i = 0; page->n_events > 0 && i < core->outgoing_count; i++) {
-        const struct wp_outgoing *entry = &core->outgoing[i];
-        const Wp__HomeEvent *last = page->events[page->n_events - 1];
-        bool is_answer = last->reply != 0 && last->kind != WP_EVENT(FOLLOWED_UP);
-        if (entry->answers == key || (is_answer && entry->message == last->reply && !entry->follows)) {
-            return WP_CODE_SENDING;
-        }
-    }
-    const Wp__HomeEvent *newest = page->n_events > 0 ? page->events[page->n_events - 1] : NULL;
-    if (newest && newest->kind != WP_EVENT(FOLLOWED_UP) && wp_link_is_awaited(core, newest->reply)) {
         return WP_CODE_SENDING;
     }
     return WP_CODE_NONE;
@@ -205,14 +166,11 @@ static struct wp_caption status_of(const struct wp_core *core, const struct wp_r
     if (!work) {
         return (struct wp_caption){delivery, NULL};
     }
-    enum wp_status_code unsent = answer_progress(core, row->key, message, shown);
+    enum wp_status_code unsent = answer_progress(message, shown);
     if (unsent != WP_CODE_NONE) {
         return (struct wp_caption){unsent, NULL};
     }
-    if (work->home.is_set) {
-        return wp_home_caption(core, row, message, work, delivery);
-    }
-    return wp_homeless_caption(core, row, message, work, delivery);
+    return wp_home_caption(core, row, message, work, delivery);
 }
 
 static void flag_add(json_t *out, const char *name, bool is_set)
@@ -273,10 +231,10 @@ static void callee_fall_back(struct wp_core *core, json_t *callee, const char *p
 
 /* The other party or, if that has left or has no number, the latest cover or the role's holder. */
 static json_t *callee_json(
-    struct wp_core *core, const Wp__HomeMessage *page, const char *responsible, bool is_warned)
+    struct wp_core *core, const Wp__HomeMessage *page, const struct wp_work *work, const char *responsible)
 {
     const Wp__HomeStat *stat = wp_stat_of(page);
-    if (!page->mine && !is_warned) {
+    if (!page->mine && !work->home.needs_call) {
         const char *asker = wp_page_next_asker(core, page);
         if (asker) {
             return wp_peer_json(core, asker);
@@ -286,7 +244,7 @@ static json_t *callee_json(
     }
     if (responsible) {
         json_t *person = wp_peer_json(core, responsible);
-        const char *holder = wp_page_holder(page);
+        const char *holder = work->home.holder;
         if (page->mine && holder && strcmp(holder, responsible) == 0) {
             callee_fall_back(core, person, wp_address_of_chat(page->chat)); /* The role's own telephone. */
         }
@@ -299,7 +257,7 @@ static json_t *callee_json(
     for (size_t i = stat->n_covers; i-- > 0;) {
         callee_fall_back(core, callee, stat->covers[i]);
     }
-    callee_fall_back(core, callee, wp_page_holder(page));
+    callee_fall_back(core, callee, work->home.holder);
     return callee;
 }
 
@@ -309,67 +267,34 @@ static bool is_unseen(const struct wp_core *core, const struct wp_row *row, cons
     const struct wp_work *work)
 {
     return page->lane == WP__LANE__STAT && wp_message_address(page).kind == WP_ADDRESS_TEAM &&
-           wp_row_is_unread(row) && work->assignment.was_taken && !work->is_open && !work->is_finished &&
-           work->assignment.people[0].state == WP_ASSIGNEE_NONE &&
+           wp_row_is_unread(row) && work->was_taken && !work->is_open && !work->is_finished &&
+           work->home.part.turn == 0 && !work->home.part.has_taken &&
+           work->home.part.state != WP_PART_DECLINED &&
            wp_time_distance_ms(core->now_ms, wp_message_written_ms(page)) < UNSEEN_MS;
 }
 
 /* The next step is then to choose somebody, and the status says whether that presses. */
 static bool has_come_back(const struct wp_work *work)
 {
-    return work->home.is_set && work->home.summary.headline >= WP_HEADLINE_DECLINED;
-}
-
-/* Whether nobody has a routine page, which is no reason to call. An unseen follow-up is urgent. */
-static bool is_left_over(const Wp__HomeMessage *page, const struct wp_work *work, struct wp_caption status)
-{
-    return status.code == WP_CODE_UNANSWERED && !work->home.is_set && page->lane == WP__LANE__ROUTINE &&
-           work->warning.kind != WP_WARNING_FOLLOW_UP;
+    return work->home.summary.headline >= WP_HEADLINE_DECLINED && !work->is_escalating;
 }
 
 /* Whether the next step on an open page is this user's. page_row.c adds the unread replies. */
-static bool needs_user(const struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *page,
-    const struct wp_work *work, struct wp_caption status)
+static bool needs_user(const struct wp_row *row, const Wp__HomeMessage *page, const struct wp_work *work,
+    struct wp_caption status)
 {
     if (status.code == WP_CODE_UNDELIVERED && !wp_stat_of(page)->dismissed) {
         return true;
     }
-    if (work->home.is_set) {
-        return work->home.summary.needs_person ||
-               (wp_row_is_unread(row) && work->home.part.state == WP_PART_DONE);
-    }
-    if (is_left_over(page, work, status)) {
-        return true;
-    }
-    if (wp_page_side(core, page) == WP_SIDE_ASKER) {
-        return work->can_decline;
-    }
-    return !work->is_forwarding;
-}
-
-/* Who had taken the page before it came to this user, or NULL. */
-static const char *former_taker(
-    const struct wp_core *core, const Wp__HomeMessage *page, const struct wp_work *work)
-{
-    const Wp__HomeStat *stat = wp_stat_of(page);
-    const char *taker = wp_assignment_find_answerer(&work->assignment, WP_ASSIGNEE_TAKEN);
-    if (!taker) {
-        taker = wp_assignment_find_answerer(&work->assignment, WP_ASSIGNEE_DONE);
-    }
-    if (!taker && stat->n_takers > 0) {
-        taker = stat->takers[stat->n_takers - 1]->name;
-    }
-    if (!taker || strcmp(taker, core->identity.user) == 0) {
-        return NULL;
-    }
-    return taker;
+    return work->home.summary.needs_person ||
+           (wp_row_is_unread(row) && work->home.part.state == WP_PART_DONE);
 }
 
 static json_t *work_json(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *page,
     const struct wp_work *work, struct wp_caption status)
 {
     const Wp__HomeStat *stat = wp_stat_of(page);
-    const char *forwarder = work->assignment.people[0].forwarder;
+    const char *forwarder = work->home.part.forwarder;
     bool can_reopen = page->mine && work->is_finished && !work->is_withdrawn && !stat->closed;
     bool has_failed = row->state >= WP__HOME_STATE__HOME_EXPIRED || stat->delayed || wp_stat_is_overdue(stat);
     const char *alert = NULL, *hand_over = NULL;
@@ -389,20 +314,13 @@ static json_t *work_json(struct wp_core *core, const struct wp_row *row, const W
                (status.code == WP_CODE_UNANSWERED || (status.code == WP_CODE_UNDELIVERED && has_failed))) {
         alert = "call";
     }
-    bool is_warned = status.code == WP_CODE_UNANSWERED && work->warning.kind != WP_WARNING_NONE;
-    if (work->home.is_set) {
-        is_warned = work->home.needs_call;
-    }
-    if (is_warned && !alert) {
+    if (work->home.needs_call && !alert) {
         alert = "call";
     }
-    if (is_left_over(page, work, status)) {
-        alert = NULL;
+    if (work->warning.kind == WP_WARNING_FOLLOW_UP) {
+        status.address = work->warning.awaited;
     }
-    if (work->home.is_set && work->warning.kind == WP_WARNING_FOLLOW_UP) {
-        status.address = work->warning.callee;
-    }
-    json_t *callee = callee_json(core, page, status.address, is_warned);
+    json_t *callee = callee_json(core, page, work, status.address);
     json_t *out = json_pack("{s:[s*, s*, s*, s*, s*, s*], s:s*, s:s*, s:o, s:I}", "actions",
         work->can_take ? "take" : NULL, work->can_decline ? "cant" : NULL,
         work->can_forward ? "forward" : NULL, work->can_finish ? "finish" : NULL,
@@ -410,17 +328,15 @@ static json_t *work_json(struct wp_core *core, const struct wp_row *row, const W
         "call", callee, "version", (json_int_t)work->version);
     flag_add(out, "open", work->is_open);
     flag_add(out, "finished", work->is_finished);
-    flag_add(out, "passing_on", work->is_open && work->is_forwarding && (work->home.is_set || !page->mine));
+    flag_add(out, "passing_on", work->is_open && work->is_forwarding);
     flag_add(out, "unseen", is_unseen(core, row, page, work));
     flag_add(out, "needs_me",
-        wp_json_true(out, "unseen") ||
-            (work->is_open && (alert || needs_user(core, row, page, work, status))));
-    flag_add(out, "untaken", work->is_escalating || !work->assignment.was_taken);
+        wp_json_true(out, "unseen") || (work->is_open && (alert || needs_user(row, page, work, status))));
+    flag_add(out, "untaken", work->is_escalating || !work->was_taken);
     if (forwarder && work->can_decline) {
         json_object_set_new(out, "forwarded_by", wp_person_json(core, forwarder));
-        const char *taker = former_taker(core, page, work);
-        if (taker) {
-            json_object_set_new(out, "had_by", wp_person_json(core, taker));
+        if (work->home.former_taker) {
+            json_object_set_new(out, "had_by", wp_person_json(core, work->home.former_taker));
         }
     }
     wp_home_work_json_add(core, page, work, out);
@@ -435,17 +351,6 @@ bool wp_reply_is_orphan(const Wp__HomeMessage *message, const json_t *shown)
                (thread && thread->page && (thread->is_chosen || !thread->quote) && message->lacks_page));
 }
 
-/* A Take below STAT, or of a forward, is confirmed by its event. */
-static bool has_said_taken(const Wp__HomeMessage *page, const char *person)
-{
-    for (size_t i = 0; i < page->n_events; i++) {
-        if (page->events[i]->kind == WP_EVENT(TAKEN) && strcmp(page->events[i]->person, person) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static json_t *caution_json(
     struct wp_core *core, const Wp__HomeMessage *message, struct wp_caption status, const json_t *shown)
 {
@@ -458,7 +363,6 @@ static json_t *caution_json(
     }
     if (message->mine && !message->status && status.code == WP_CODE_TAKEN && answer &&
         !json_object_get(answer, "verified") && strcmp(message->stat->answer->name, status.address) == 0 &&
-        !has_said_taken(message, status.address) &&
         wp_time_distance_ms(core->now_ms, message->stat->answer->time_ms) >= SIGNATURE_WAIT_MS) {
         return json_pack("{s:s, s:s+}", "code", "check", "text", "Check with ", name_of(core, status));
     }
@@ -535,7 +439,7 @@ void wp_status_json_add(
     }
     if (is_page) {
         wp_work_get(core, row, message, &work);
-        wp_warning_json_add(core, &work.warning, out);
+        wp_page_parts_json_add(core, message, &work, out);
         flag_add(out, "acknowledgeable", work.is_forwarded_stat);
         flag_add(out, "declinable", work.is_forwarded_stat);
     }
@@ -549,17 +453,11 @@ void wp_status_json_add(
     }
     json_t *shown = status_json(status.code, name_of(core, status));
     json_t *link_note = wp_link_note(core, message), *page_note = NULL;
-    if (is_page && work.home.is_set) {
+    if (is_page && !work.is_withdrawn) {
         wp_home_status_complete(core, message, &work, status, shown);
-    } else if (is_page && message->overtaken_act && !work.is_finished) { /* A void act brings no status. */
-        page_note = wp_void_act_note(core, message, status);
-    } else if (is_page) {
-        page_note = wp_homeless_note(core, message, &work, status);
     }
-    if (is_page && is_left_over(message, &work, status)) {
-        status_calm(shown, "No answer: ask somebody else");
-    } else if (status.code == WP_CODE_UNDELIVERED && message->error == WP_E_RECALLED &&
-               wp_forward_is_void(message, NULL)) {
+    if (status.code == WP_CODE_UNDELIVERED && message->error == WP_E_RECALLED &&
+        wp_forward_is_void(message, NULL)) {
         status_calm(shown, "Not forwarded"); /* The page stays with its forwarder, and says why. */
     } else if (wp_reply_is_to_system(message) && status.code != WP_CODE_SENDING) {
         status_calm(shown, "Kept on this page");

@@ -17,6 +17,28 @@ struct wp_address wp_message_address(const Wp__HomeMessage *message)
     return wp_address_parse_chat(message->chat);
 }
 
+bool wp_message_is_page(const Wp__HomeMessage *message)
+{
+    if (message->page_key != 0 || message->change) {
+        return false;
+    }
+    if (message->is_page || message->as_page || message->lane == WP__LANE__STAT) {
+        return true;
+    }
+    if (message->is_announcement) {
+        return false;
+    }
+    if (message->service) { /* A notice with a sender stands for a page that cannot be shown. */
+        return message->service->sender[0] != '\0';
+    }
+    if (!message->mine) { /* This includes a follow-up whose page is missing, which must not be overlooked. */
+        return message->lane == WP__LANE__URGENT || message->addressed[0] || message->passed_by[0] ||
+               message->unreached;
+    }
+    return !(message->thread && message->thread->page) &&
+           (message->lane == WP__LANE__URGENT || wp_message_address(message).kind == WP_ADDRESS_ROLE);
+}
+
 void wp_resend_address(const Wp__HomeMessage *message, const char *person, Wp__Letter *letter)
 {
     struct wp_address chat = wp_address_parse_chat(message->chat);
@@ -123,7 +145,11 @@ uint64_t wp_message_order(const Wp__HomeMessage *message)
 
 bool wp_message_has_copies(const Wp__HomeMessage *message)
 {
-    return message->n_copies > 0 || message->exposed || (message->stat && message->stat->n_forwards > 0);
+    bool was_forwarded = false;
+    for (size_t i = 0; message->mine && message->status && i < message->status->n_parts; i++) {
+        was_forwarded = was_forwarded || message->status->parts[i]->due_ms != 0;
+    }
+    return message->n_copies > 0 || message->exposed || was_forwarded;
 }
 
 Wp__Lane wp_reply_lane(const Wp__HomeMessage *reply, const char *person)

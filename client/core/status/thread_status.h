@@ -34,6 +34,8 @@ static inline bool wp_row_is_unread(const struct wp_row *row)
     return row->state == WP__HOME_STATE__HOME_NEW || row->state == WP__HOME_STATE__HOME_UNREADABLE;
 }
 
+/* Whether the message asks somebody to act (docs/developer/threads.md). */
+bool wp_message_is_page(const Wp__HomeMessage *message);
 /* To whom this user's message went. The kind is WP_ADDRESS_NONE for a list, whatever its conversation. */
 struct wp_address wp_message_address(const Wp__HomeMessage *message);
 /* Names, in the letter for one person, the conversation to which this user's message belongs. */
