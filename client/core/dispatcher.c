@@ -20,7 +20,6 @@
 #include "client/core/keys/prekeys.h"
 #include "client/core/outbox/act_queue.h"
 #include "client/core/outbox/channel.h"
-#include "client/core/outbox/link_queue.h"
 #include "client/core/outbox/outbox.h"
 #include "client/core/pages/outcome.h"
 #include "client/core/pages/stat.h"
@@ -33,9 +32,7 @@
 #include "client/core/receiving/epoch.h"
 #include "client/core/receiving/replay.h"
 #include "client/core/receiving/restore_check.h"
-#include "client/core/requests/act_fallback.h"
 #include "client/core/sending/act_pump.h"
-#include "client/core/sending/link_pump.h"
 #include "client/core/sending/outbox_pump.h"
 #include "client/core/state/effects.h"
 #include "client/core/state/questions.h"
@@ -81,7 +78,6 @@ int wp_core_turn(struct wp_core *core)
 {
     wp_outcomes_take(core);
     wp_replay_turn(core);
-    wp_acts_fall_back(core);
     wp_recall_turn(core);
     wp_stat_turn(core);
     wp_groups_turn(core);
@@ -89,7 +85,6 @@ int wp_core_turn(struct wp_core *core)
     wp_wanted_turn(core);
     questions_turn(core);
     wp_outbox_pump(core);
-    wp_links_pump(core);
     wp_acts_pump(core);
     if (core->up && !core->failed) {
         wp_questions_send(core); /* Those that a letter waits for. */
@@ -110,7 +105,6 @@ int wp_core_turn(struct wp_core *core)
         memset(core->mended, 0, sizeof core->mended); /* Requests for new sessions were rolled back too. */
         core->channel.ends_ms = 0;                    /* Otherwise its writes could fail every turn. */
         wp_outbox_free(core);
-        wp_link_queue_free(core);
         wp_act_queue_free(core);
         wp_questions_free(core);
         wp_directory_down(core);
@@ -131,9 +125,6 @@ int wp_core_turn(struct wp_core *core)
     }
     if (error) {
         int loaded = wp_outbox_load(core);
-        if (!loaded) {
-            loaded = wp_link_queue_load(core);
-        }
         if (!loaded) {
             loaded = wp_act_queue_load(core);
         }
@@ -186,9 +177,6 @@ int wp_core_open(const struct wp_core_config *config, struct wp_core **ret_core)
     error = error ? error : wp_outbox_load(core);
     error = error ? error : wp_name_cache_load(core);
     if (!error) {
-        error = wp_link_queue_load(core);
-    }
-    if (!error) {
         error = wp_act_queue_load(core);
     }
     if (!error) {
@@ -218,7 +206,6 @@ void wp_core_close(struct wp_core **core)
     free(taken->effects);
     wp_direct_close(taken);
     wp_outbox_free(taken);
-    wp_link_queue_free(taken);
     wp_act_queue_free(taken);
     wp_replay_free(taken);
     wp_questions_free(taken);
@@ -271,7 +258,6 @@ void wp_core_down(struct wp_core *core, bool anew)
 {
     core->up = false;
     wp_questions_down(core);
-    wp_links_down(core);
     wp_acts_down(core);
     wp_plans_down(core->plans);
     wp_directory_down(core);
@@ -296,7 +282,7 @@ bool wp_core_busy(const struct wp_core *core)
     for (unsigned i = 0; i < WP_QUESTIONS_MAX && !busy && core->up; i++) {
         busy = core->questions[i].number != 0;
     }
-    return busy || (core->up && (core->outgoing_count > 0 || core->links.count > 0 || core->acts.count > 0));
+    return busy || (core->up && (core->outgoing_count > 0 || core->acts.count > 0));
 }
 
 void wp_core_tick(struct wp_core *core, uint64_t now_ms)

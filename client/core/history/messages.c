@@ -30,6 +30,7 @@
 #include "client/core/status/ring_status.h"
 #include "client/core/status/role_status.h"
 #include "client/core/status/stat_status.h"
+#include "client/core/status/refusal.h"
 #include "client/core/status/status.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
@@ -742,7 +743,7 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
     wp_groups_message_json(core, message, out);
     wp_recall_json_add(core, message, out);
     wp_thread_json_add(core, message, out);
-    wp_link_json_add(core, row->key, message, out);
+    wp_link_json_add(core, message, out);
     if (wp_message_quote(message) && !message->recall) {
         const struct wp_arena outer = wp_scope_begin(core);
         json_object_set_new(out, "quote", quote_json(core, wp_message_quote(message)));
@@ -818,6 +819,7 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
     json_object_set_new(out, "order", json_integer((json_int_t)wp_message_order(message)));
     wp_status_json_add(core, row, message, out);
     follow_up_resolve(core, row->key, json_object_get(out, "unopened"));
+    wp_refusal_json_add(core, message, out);
     corrections_json_add(core, message, out);
     return out;
 }

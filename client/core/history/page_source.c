@@ -1,5 +1,7 @@
 #include "client/core/history/page_source.h"
 
+#include <string.h>
+
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
 #include "proto/group_id.h"
@@ -25,6 +27,7 @@ bool wp_chat_forwards_as_page(const struct wp_row *row, const Wp__HomeMessage *m
 {
     bool has_text = !message->recall && !message->lost && !message->change && !row->is_damaged &&
                     row->state < WP__HOME_STATE__HOME_UNREADABLE;
-    return has_text && (message->mine || message->sealing == WP__SEALING__DEVICE) && message->page_key == 0 &&
+    bool is_traced = message->has_alert_key || message->report;
+    return has_text && !is_traced && strcmp(message->from, WP_SERVICE_NAME) != 0 && message->page_key == 0 &&
            !wp_message_is_page(message) && !wp_group_id_of_chat(message->chat);
 }

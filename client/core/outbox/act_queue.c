@@ -38,7 +38,7 @@ void wp_act_queue_update(struct wp_core *core, int64_t key, const Wp__HomeMessag
         memmove(&acts->pages[at], &acts->pages[at + 1], (acts->count - at) * sizeof acts->pages[0]);
     } else if (has_acts && at == acts->count &&
                wp_core_fail(core, WP_ARRAY_RESERVE(acts->pages, acts->count, acts->capacity, 4)) == WP_OK) {
-        acts->pages[acts->count++] = (struct wp_queued_link){.key = key, .page = key};
+        acts->pages[acts->count++] = (struct wp_acting_page){.key = key};
     }
     if (has_acts && at < acts->count) {
         acts->pages[at].awaited_acts = 0;
@@ -48,8 +48,28 @@ void wp_act_queue_update(struct wp_core *core, int64_t key, const Wp__HomeMessag
     }
 }
 
+/* Release 0.6.0 and earlier had a queue of links. Their texts have also left as letters. */
+static void old_links_end(struct wp_core *core)
+{
+    struct wp_scan scan = wp_list_scan(WP_LIST_QUEUED_LINKS);
+    for (int64_t key; (key = wp_list_next(core, &scan));) {
+        struct wp_row row;
+        Wp__HomeMessage *message;
+        wp_arena_reset(&core->arena);
+        wp_list_set(core, WP_LIST_QUEUED_LINKS, key, false);
+        if (wp_message_get(core, key, &row, &message) == WP_OK && message->link) {
+            message->link->state = WP_LINK(UNLISTED);
+            if (message->recall) {
+                wp_act_recall_queue(core, key, message);
+            }
+            wp_row_save(core, WP_TABLE_MESSAGES, &row, &message->base, wp_slice(NULL, 0));
+        }
+    }
+}
+
 int wp_act_queue_load(struct wp_core *core)
 {
+    old_links_end(core);
     struct wp_scan scan = wp_list_scan(WP_LIST_QUEUED_ACTS);
     scan.down = false;
     for (int64_t key; (key = wp_list_next(core, &scan));) {
@@ -150,6 +170,7 @@ Wp__HomeAct *wp_act_queue_add(struct wp_core *core, int64_t key, Wp__HomeMessage
     page->acts = acts;
     if (act.kind != WP__ACT__KIND__OPEN) {
         page->overtaken_act = NULL;
+        page->awaits_look = false;
     }
     wp_act_queue_update(core, key, page);
     return queued;
@@ -175,9 +196,39 @@ void wp_act_queue_remove(struct wp_core *core, int64_t key, Wp__HomeMessage *pag
     wp_act_queue_update(core, key, page);
 }
 
-void wp_act_text_seen(struct wp_core *core, Wp__HomeMessage *page, struct wp_slice id)
+void wp_act_recall_queue(struct wp_core *core, int64_t key, Wp__HomeMessage *text)
 {
-    uint32_t tag = wp_text_tag(id.data);
+    static const Wp__HomeLink empty = WP__HOME_LINK__INIT;
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    WP_ASSERT(text->mine && text->recall);
+    /* The device that wrote the text may be off, so any other takes it back too. */
+    bool is_foreign = strcmp(text->from_device, core->identity.device) != 0;
+    if (!(text->link ? text->link->was_offered : is_foreign) ||
+        wp_message_get(core, text->page_key, &row, &page) != WP_OK) {
+        text->link = NULL;
+        return;
+    }
+    if (!text->link) {
+        text->link = wp_arena_copy(core, &empty, sizeof empty, 0);
+    }
+    Wp__HomeAct *queued = wp_act_queue_kind(core, row.key, page, WP__ACT__KIND__OPEN);
+    if (queued) {
+        queued->recalls = key;
+        queued->act->id = wp_message_reference(text).id;
+        text->link->state = WP_LINK(RECALLING);
+        wp_row_save(core, WP_TABLE_MESSAGES, &row, &page->base, wp_slice(NULL, 0));
+    }
+}
+
+uint32_t wp_act_seen_tag(const Wp__HomeMessage *reply)
+{
+    uint32_t tag = wp_text_tag(reply->id.data);
+    return reply->recall ? wp_recall_tag(tag) : tag;
+}
+
+void wp_act_text_seen(struct wp_core *core, Wp__HomeMessage *page, uint32_t tag)
+{
     for (size_t i = 0; i < page->n_seen_texts; i++) {
         if (page->seen_texts[i] == tag) {
             return;
@@ -194,7 +245,7 @@ void wp_act_text_seen(struct wp_core *core, Wp__HomeMessage *page, struct wp_sli
     }
 }
 
-bool wp_act_opening_queue(struct wp_core *core, const Wp__HomeMessage *reply)
+void wp_act_opening_queue(struct wp_core *core, const Wp__HomeMessage *reply)
 {
     struct wp_row row;
     Wp__HomeMessage *page;
@@ -202,36 +253,25 @@ bool wp_act_opening_queue(struct wp_core *core, const Wp__HomeMessage *reply)
     bool has_home = reply->page_key != 0 && reply->id.len == WP_UUID_SIZE &&
                     wp_message_get(core, reply->page_key, &row, &page) == WP_OK && wp_page_has_home(page);
     if (has_home) {
-        wp_act_text_seen(core, page, wp_binary_slice(reply->id));
+        wp_act_text_seen(core, page, wp_act_seen_tag(reply));
         const Wp__HomeAct *last = page->n_acts > 0 ? page->acts[page->n_acts - 1] : NULL;
-        if (last && last->act->kind == WP__ACT__KIND__OPEN && !last->was_offered) {
+        if (last && last->act->kind == WP__ACT__KIND__OPEN && !last->recalls && !last->was_offered) {
             wp_act_queue_remove(core, row.key, page, last); /* The new act says all that this one does. */
         }
         wp_act_queue_kind(core, row.key, page, WP__ACT__KIND__OPEN);
         wp_row_save(core, WP_TABLE_MESSAGES, &row, &page->base, wp_slice(NULL, 0));
     }
     wp_scope_end(core, outer);
-    return has_home;
 }
 
-static const Wp__HomeAct *act_find(struct wp_core *core, int64_t key, const Wp__HomeMessage *reply)
+bool wp_act_text_is_unsent(struct wp_core *core, int64_t key, const Wp__HomeMessage *reply)
 {
     struct wp_row row;
     Wp__HomeMessage *page;
     if (!wp_acts_wait_for(core, reply->page_key) ||
         wp_message_get(core, reply->page_key, &row, &page) != WP_OK) {
-        return NULL;
+        return false;
     }
-    return wp_page_act_of(page, key);
-}
-
-bool wp_act_text_waits(struct wp_core *core, int64_t key, const Wp__HomeMessage *reply)
-{
-    return act_find(core, key, reply) != NULL;
-}
-
-bool wp_act_text_is_unsent(struct wp_core *core, int64_t key, const Wp__HomeMessage *reply)
-{
-    const Wp__HomeAct *queued = act_find(core, key, reply);
+    const Wp__HomeAct *queued = wp_page_act_of(page, key);
     return queued && !queued->has_letters && !queued->was_offered;
 }

@@ -25,14 +25,17 @@ Wp__HomeAct *wp_act_queue_kind(struct wp_core *core, int64_t key, Wp__HomeMessag
 /* The caller saves the page. */
 void wp_act_queue_remove(struct wp_core *core, int64_t key, Wp__HomeMessage *page, const Wp__HomeAct *queued);
 
-/* Notes that the user has opened the text with this ID, so that later acts say so. The caller saves the page.
- */
-void wp_act_text_seen(struct wp_core *core, Wp__HomeMessage *page, struct wp_slice id);
-/* This user has opened a reply. Returns whether its page's home is told. */
-bool wp_act_opening_queue(struct wp_core *core, const Wp__HomeMessage *reply);
-/* Whether the reply `key` waits in an act. */
-bool wp_act_text_waits(struct wp_core *core, int64_t key, const Wp__HomeMessage *reply);
-/* Whether it does, and nothing of it has left this device. */
+/* This user's reply `key` is being recalled. Has its home take it back, if that may have it. The caller saves
+ * the reply. */
+void wp_act_recall_queue(struct wp_core *core, int64_t key, Wp__HomeMessage *text);
+
+/* How an act says that its person has opened the reply, or the marker of its recall. */
+uint32_t wp_act_seen_tag(const Wp__HomeMessage *reply);
+/* Notes such a tag for the user's later acts. The caller saves the page. */
+void wp_act_text_seen(struct wp_core *core, Wp__HomeMessage *page, uint32_t tag);
+/* This user has opened a reply. Tells its page's home, if there is one. */
+void wp_act_opening_queue(struct wp_core *core, const Wp__HomeMessage *reply);
+/* Whether the reply `key` waits in an act, and nothing of it has left this device. */
 bool wp_act_text_is_unsent(struct wp_core *core, int64_t key, const Wp__HomeMessage *reply);
 
 #endif

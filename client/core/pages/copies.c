@@ -17,8 +17,6 @@
 #include "client/core/keys/contacts.h"
 #include "client/core/outbox/outbox.h"
 #include "client/core/pages/stat.h"
-#include "client/core/pages/tracking.h"
-#include "client/core/status/link_status.h"
 #include "client/core/status/proof.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/thread_status.h"
@@ -77,7 +75,6 @@ static void copy_queue(
     copy.reply = order->reply;
     outgoing.lane = order->lane;
     outgoing.alone = true;
-    outgoing.replay = order->is_replay;
     outgoing.passes = row->key;
     letter.written_ms = wp_message_written_ms(message);
     letter.time_corrected = true;
@@ -133,40 +130,18 @@ bool wp_copies_was_given(const Wp__HomeMessage *message, const char *person)
            copies_count(message, person) > 0;
 }
 
-bool wp_copies_is_linked(struct wp_core *core, const Wp__HomeMessage *page, const Wp__HomeMessage *message)
-{
-    if (message->link) {
-        return message->link->state == WP_LINK(QUEUED) || message->link->state == WP_LINK(LINKED);
-    }
-    if (wp_page_is_unlisted(page) || message->page_key == 0) {
-        return false;
-    }
-    Wp__HomeContact *writer;
-    bool links = message->linked;
-    size_t count = wp_contact_load(core, message->from, &writer) == WP_OK ? writer->n_devices : 0;
-    for (size_t i = 0; i < count && !links; i++) {
-        const Wp__HomeDevice *device = writer->devices[i];
-        links = strcmp(device->device, message->from_device) == 0 &&
-                (device->until_ms != 0 || (device->prekey && device->prekey->reports_pages));
-    }
-    return links;
-}
-
 static bool is_needed(struct wp_core *core, const struct wp_copy_order *order, const Wp__HomeMessage *page,
     const Wp__HomeMessage *message)
 {
     const Wp__Thread *thread = message->thread;
-    if (!thread || !thread->page) {
+    if (message != page && (!thread || !thread->page)) {
         return order->reply != 0;
     }
-    if (wp_message_address(message).kind == WP_ADDRESS_TEAM && !may_leave_team(core, page, message)) {
+    if (message != page && wp_message_address(message).kind == WP_ADDRESS_TEAM &&
+        !may_leave_team(core, page, message)) {
         return false;
     }
-    if (order->lacks) {
-        return order->lacks(core, order, page, message);
-    }
-    bool is_released = wp_page_lists(page, order->person) && wp_copies_is_linked(core, page, message);
-    return order->lacks_all || !(is_released || wp_copies_was_given(message, order->person));
+    return !order->lacks || order->lacks(core, order, page, message);
 }
 
 /* The gateway could not encrypt a page's later reports for somebody to whom the page is forwarded afterwards.
@@ -175,7 +150,6 @@ static void later_reports_queue(
     struct wp_core *core, struct wp_copy_order order, const struct wp_thread *thread)
 {
     struct wp_later_reports reports;
-    order.is_later_report = true;
     wp_later_reports_load(core, thread->key, thread->page, &reports);
     for (size_t i = 0; i < reports.count; i++) {
         struct wp_row row;
@@ -188,41 +162,33 @@ static void later_reports_queue(
     }
 }
 
-static bool page_is_needed(
-    struct wp_core *core, const struct wp_copy_order *order, const Wp__HomeMessage *page)
-{
-    return order->lacks ? order->lacks(core, order, page, page) : order->lacks_all;
-}
-
 void wp_copies_queue(struct wp_core *core, const struct wp_copy_order *order, const struct wp_thread *thread)
 {
     int64_t keys[WP_THREAD_MESSAGES_MAX];
     memcpy(keys, thread->keys, sizeof keys);
     wp_sequence_sort(core, keys, thread->count);
-    /* Place 0 is the page. Replays leave in the reverse of the order in which they are queued. */
     for (size_t i = 0; i <= thread->count; i++) {
-        size_t place = order->is_replay ? thread->count - i : i;
-        int64_t key = place == 0 ? thread->key : keys[place - 1];
+        int64_t key = i == 0 ? thread->key : keys[i - 1];
         struct wp_row row;
         Wp__HomeMessage *message;
         const struct wp_arena outer = wp_scope_begin(core);
         if ((order->before == 0 || key < order->before) &&
             wp_message_get(core, key, &row, &message) == WP_OK &&
-            (place == 0 ? page_is_needed(core, order, message)
-                        : is_needed(core, order, thread->page, message))) {
+            is_needed(core, order, i == 0 ? message : thread->page, message)) {
             copy_queue(core, order, &row, message);
         }
         wp_scope_end(core, outer);
     }
 }
 
-static void reply_precede(struct wp_core *core, const Wp__HomeMessage *reply, struct wp_copy_order order)
+void wp_copies_for_resend(
+    struct wp_core *core, int64_t key, const Wp__HomeMessage *reply, const char *person, Wp__Lane lane)
 {
     struct wp_thread thread;
+    struct wp_copy_order order = {.person = person, .lane = lane, .before = key};
     Wp__HomeMessage loaded = *reply;
-    if (wp_message_introduces(reply, order.person)) {
-        order.reply = order.before;
-        order.lacks_all = true;
+    if (wp_message_introduces(reply, person)) {
+        order.reply = key;
     }
     wp_thread_load(core, order.before, &loaded, &thread);
     if (thread.key == order.before) {
@@ -232,23 +198,6 @@ static void reply_precede(struct wp_core *core, const Wp__HomeMessage *reply, st
         later_reports_queue(core, order, &thread);
     }
     wp_copies_queue(core, &order, &thread);
-}
-
-void wp_copies_for_reply(struct wp_core *core, int64_t key, const Wp__HomeMessage *reply, const char *person,
-    Wp__Lane lane, bool is_resend)
-{
-    reply_precede(core, reply,
-        (struct wp_copy_order){.person = person, .lane = lane, .before = key, .lacks_all = is_resend});
-}
-
-void wp_copies_replay(struct wp_core *core, int64_t key, const Wp__HomeMessage *reply, const char *person)
-{
-    reply_precede(core, reply,
-        (struct wp_copy_order){.person = person,
-            .lane = wp_reply_lane(reply, person),
-            .before = key,
-            .lacks_all = true,
-            .is_replay = true});
 }
 
 /* The cluster tells a device the time, and so could turn it back. It cannot undo later messages. */
@@ -417,13 +366,6 @@ static void copy_recall(
     bool is_own = strcmp(copy->person, core->identity.user) == 0;
     bool is_told = withdrawn && copy->is_enclosed;
     copy->recalled = is_own || is_told || wp_outbox_add(core, &outgoing, &letter) == WP_OK;
-    /* If only the forward is withdrawn, and not the page, the person is to get no correction. */
-    if (copy->reported && !withdrawn && copies_count(message, copy->person) == 0) {
-        Wp__ForwardAsk ask = WP__FORWARD_ASK__INIT;
-        ask.person = copy->person;
-        ask.undone = copy->recalled;
-        wp_track_forward(core, message, ask);
-    }
 }
 
 void wp_copies_recall(struct wp_core *core, Wp__HomeMessage *message)
@@ -442,7 +384,6 @@ void wp_copies_recall_repeat(struct wp_core *core, const Wp__HomeMessage *messag
     for (size_t i = 0; i < message->n_copies; i++) {
         Wp__HomeCopy copy = *message->copies[i];
         if (copy.recalled) {
-            copy.reported = false; /* The cluster's record of the reader went with the page. */
             copy_recall(core, message, &copy, withdrawn);
         }
     }

@@ -15,9 +15,6 @@ struct wp_copy_order {
     Wp__Lane lane;
     int64_t reply;  /* HomeCopy.reply */
     int64_t before; /* Only messages with lower keys are passed on; 0: all. */
-    bool lacks_all; /* What the person was given earlier does not count. */
-    bool is_replay;
-    bool is_later_report; /* It only accompanies the page that is forwarded. */
     /* If set, it chooses among the messages that may be passed on. For the page, both arguments are equal. */
     bool (*lacks)(struct wp_core *core, const struct wp_copy_order *order, const Wp__HomeMessage *page,
         const Wp__HomeMessage *message);
@@ -26,12 +23,10 @@ struct wp_copy_order {
 
 /* Queues the page and its messages in their order, as far as the person lacks them. */
 void wp_copies_queue(struct wp_core *core, const struct wp_copy_order *order, const struct wp_thread *thread);
-/* Queues what `person` lacks of a thread, ahead of their copy of the reply `key`. If the reply forwards the
- * page to them, or `is_resend`, that is everything. */
-void wp_copies_for_reply(struct wp_core *core, int64_t key, const Wp__HomeMessage *reply, const char *person,
-    Wp__Lane lane, bool is_resend);
-/* The same for a reply that has just been queued again after a restore. */
-void wp_copies_replay(struct wp_core *core, int64_t key, const Wp__HomeMessage *reply, const char *person);
+/* Queues a thread ahead of a resend of its reply `key` to `person`, whose present device may lack the page.
+ */
+void wp_copies_for_resend(
+    struct wp_core *core, int64_t key, const Wp__HomeMessage *reply, const char *person, Wp__Lane lane);
 
 /* Whether the message was written or received in the last 12 hours. */
 bool wp_copies_is_recent(struct wp_core *core, const Wp__HomeMessage *message);
@@ -39,9 +34,6 @@ bool wp_copies_is_recent(struct wp_core *core, const Wp__HomeMessage *message);
 bool wp_copies_stat_is_open(struct wp_core *core, const Wp__HomeMessage *page);
 /* Whether this device knows that a reply was sent or passed on to `person`. */
 bool wp_copies_was_given(const Wp__HomeMessage *message, const char *person);
-/* Whether the cluster gives the reply to everybody on its page's list. For another device's reply, this is
- * presumed if that device makes links and the page is not known to lack a list. */
-bool wp_copies_is_linked(struct wp_core *core, const Wp__HomeMessage *page, const Wp__HomeMessage *message);
 
 /* Whether an act may enclose the page, or this message of it. */
 bool wp_copy_is_enclosable(struct wp_core *core, const Wp__HomeMessage *page, const struct wp_row *row,

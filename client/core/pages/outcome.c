@@ -17,7 +17,6 @@
 #include "client/core/pages/copies.h"
 #include "client/core/pages/placeholder.h"
 #include "client/core/pages/stat.h"
-#include "client/core/pages/unlinked_copies.h"
 #include "client/core/pages/wanted_store.h"
 #include "client/core/people/names.h"
 #include "client/core/state/effects.h"
@@ -299,9 +298,8 @@ static int resend_queue(struct wp_core *core, struct wp_row *row, Wp__HomeMessag
     if (to.kind == WP_ADDRESS_NONE) {
         outgoing.lane = wp_reply_lane(message, person);
     }
-    if (to.kind == WP_ADDRESS_NONE || to.kind == WP_ADDRESS_ROLE ||
-        (to.kind == WP_ADDRESS_USER && wp_message_is_follow_up(message))) {
-        wp_copies_for_reply(core, row->key, message, person, outgoing.lane, !is_first);
+    if (!is_first && to.kind != WP_ADDRESS_TEAM && (to.kind != WP_ADDRESS_USER || wp_message_is_follow_up(message))) {
+        wp_copies_for_resend(core, row->key, message, person, outgoing.lane);
     }
     int error = wp_outbox_add(core, &outgoing, &letter);
     if (error == WP_E_FULL) {
@@ -390,37 +388,6 @@ int wp_unproven_marks_send(struct wp_core *core, const char *from, ProtobufCBina
     return error == WP_E_FULL ? WP_OK : error;
 }
 
-static bool page_find(struct wp_core *core, const struct wp_connection_receipt *notice,
-    struct wp_row *ret_row, Wp__HomeMessage **ret_page)
-{
-    char alias[WP_NAME_SIZE_MAX + 1];
-    struct wp_slice id = wp_slice(notice->id, WP_UUID_SIZE);
-    return notice->has_id &&
-           (wp_message_find(core, core->identity.user, id, ret_row, ret_page, alias) == WP_OK ||
-               wp_stat_find(core, id, ret_row, ret_page) == WP_OK);
-}
-
-/* A cover who is rung, or takes the page, needs what was written about it before. */
-static void notice_take(struct wp_core *core, const struct wp_connection_receipt *receipt)
-{
-    struct wp_row row;
-    Wp__HomeMessage *page;
-    bool names_cover = wp_slice_equal(receipt->state, wp_text_slice("covered")) ||
-                       wp_slice_equal(receipt->by, wp_text_slice("cover"));
-    bool was_untaken =
-        names_cover && page_find(core, receipt, &row, &page) && (!page->stat || page->stat->n_takers == 0);
-    wp_placeholder_add(core, receipt);
-    wp_stat_notice(core, receipt);
-    if (!was_untaken) {
-        return;
-    }
-    const char *person = wp_address_copy(core, WP_ADDRESS_USER, receipt->person);
-    wp_unlinked_copies_for_covers(core, row.key);
-    if (person) {
-        wp_unlinked_copies_for_taker(core, row.key, person);
-    }
-}
-
 /* The notice does not say which way the person has gone, because it may be old. */
 static void presence_take(struct wp_core *core, const struct wp_connection_receipt *receipt)
 {
@@ -449,7 +416,8 @@ void wp_receipt_take(struct wp_core *core, const struct wp_connection_receipt *r
         return;
     }
     if (receipt->notice && !resend && !routed) {
-        notice_take(core, receipt);
+        wp_placeholder_add(core, receipt);
+        wp_stat_notice(core, receipt);
         return;
     }
     const unsigned count = sizeof words / sizeof words[0];

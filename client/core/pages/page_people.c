@@ -110,7 +110,7 @@ static void list_save(struct wp_core *core, struct wp_row *row, Wp__HomeMessage 
     wp_effect_tell(core, 0, json_pack("{s:s, s:I}", "event", "list", "key", (json_int_t)row->key));
 }
 
-int64_t wp_page_people_answer(
+void wp_page_people_answer(
     struct wp_core *core, struct wp_question *question, const struct wp_connection_event *event)
 {
     struct wp_row row;
@@ -122,7 +122,7 @@ int64_t wp_page_people_answer(
     const Wp__PageAsk *asked =
         packed ? wp_decoded(core, &wp__page_ask__descriptor, wp_slice(packed, size)) : NULL;
     if (!asked || wp_message_get(core, key, &row, &page) != WP_OK) {
-        return 0;
+        return;
     }
     Wp__PageState *state = NULL;
     if (!event->error) {
@@ -131,20 +131,19 @@ int64_t wp_page_people_answer(
     if (state && is_valid(state) && (!asked->address[0] || strcmp(asked->address, state->address) == 0)) {
         if (state->is_complete) {
             list_save(core, &row, page, asked->id, state);
-            return 0;
+            return;
         }
         if (!asked->address[0]) {
             ask(core, key, page, asked->id, state->address);
-            return 0;
+            return;
         }
     }
     const ProtobufCBinaryData *older = older_id(page, asked->id);
     if (older) {
         ask(core, key, page, *older, known_address(page));
-        return 0;
+        return;
     }
     list_save(core, &row, page, asked->id, NULL);
-    return key;
 }
 
 json_t *wp_page_people_json(struct wp_core *core, int64_t key, const Wp__HomeMessage *page)

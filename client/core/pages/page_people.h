@@ -15,9 +15,8 @@ bool wp_page_people_are_fresh(const Wp__HomeMessage *page, uint64_t since_ms, ui
 bool wp_page_people_are_current(const struct wp_core *core, const Wp__HomeMessage *page);
 /* Fetches the list of the page `key`, unless it can have none or too many RPCs are open. */
 void wp_page_people_fetch(struct wp_core *core, int64_t key, const Wp__HomeMessage *page);
-/* Takes the final answer to an RPC `page`, and closes that. Returns the key of the page if the cluster has
- * no list of it, and otherwise 0. */
-int64_t wp_page_people_answer(
+/* Takes the final answer to an RPC `page`, and closes that. */
+void wp_page_people_answer(
     struct wp_core *core, struct wp_question *question, const struct wp_connection_event *event);
 
 /* The member `list` of the replies to `page` and `details`, or NULL. Fetches the list again if it is old. */

@@ -278,12 +278,30 @@ static void stat_recall(struct wp_core *core, int64_t key, Wp__HomeMessage *mess
     }
 }
 
+/* Whether this user has forwarded the message in turn, or is about to. Its new reader relies on it. */
+static bool is_passed_on(struct wp_core *core, int64_t key, Wp__HomeMessage *message)
+{
+    struct wp_thread thread;
+    wp_thread_load(core, key, message, &thread);
+    bool found = false;
+    for (size_t i = 0; i < thread.page->n_acts; i++) {
+        found = found || thread.page->acts[i]->act->kind == WP__ACT__KIND__FORWARD;
+    }
+    for (size_t i = 0; i < message->n_copies; i++) {
+        found = found || (message->copies[i]->reply != 0 && !message->copies[i]->recalled);
+    }
+    return found;
+}
+
 void wp_passed_recall(struct wp_core *core, const Wp__Letter *letter, const char *passer, struct wp_row *row,
     Wp__HomeMessage *message)
 {
     /* The cluster itself tells a person to whom it has announced the message. */
     if (message->recall || wp_copy_is_announced(message)) {
         return;
+    }
+    if (letter->thread && is_passed_on(core, row->key, message)) {
+        return; /* The recall of the forward has come too late. */
     }
     /* A recall with `thread` ends only one forward, and may come after the passer's next. */
     const char *except = "";

@@ -21,6 +21,7 @@
 #include "client/core/state/questions.h"
 #include "client/core/status/home_status.h"
 #include "client/core/status/proof.h"
+#include "client/core/status/refusal.h"
 #include "client/core/status/ring_status.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/status.h"
@@ -299,18 +300,10 @@ static bool takes_text(const Wp__HomeNotice *notice)
     return by_person && !notice->notice_only;
 }
 
-/* Two people can take a page at the same moment. The cluster reports only one, so the other tells them. */
 static bool taker_add(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeNotice *notice)
 {
     Wp__HomeStat *stat = message->stat;
-    if (!takes_text(notice) || !wp_stat_list_add(core, &stat->takers, &stat->n_takers, notice)) {
-        return false;
-    }
-    if (strcmp(notice->name, core->identity.user) != 0 && stat->acknowledged_here &&
-        wp_home_work_get(core, NULL, message).is_own && !wp_message_unauthenticated(core, message)) {
-        wp_statement_send(core, message, WP__ANSWER__KIND__TAKEN, notice->name);
-    }
-    return true;
+    return takes_text(notice) && wp_stat_list_add(core, &stat->takers, &stat->n_takers, notice);
 }
 
 /* A page that had reached no device at its deadline gets only `delayed`, and is still unopened when it
@@ -625,26 +618,6 @@ static const Wp__HomeMessage *text_find(struct wp_core *core, const Wp__HomeMess
     return row.state == WP__HOME_STATE__HOME_SEEN ? text : NULL;
 }
 
-/* Signs this user's answer for the sender, and an acknowledgement also for the user's other devices. An
- * answer to a text that is not verified says nothing about the real one, which may have the same id. */
-static void statements_send(struct wp_core *core, const Wp__HomeMessage *message)
-{
-    const Wp__HomeMessage *text = text_find(core, message);
-    Wp__Answer__Kind kind = WP__ANSWER__KIND__DECLINED;
-    if (message->stat->acknowledged_here) {
-        kind = text ? WP__ANSWER__KIND__TAKEN : WP__ANSWER__KIND__NOTICE_SEEN;
-    }
-    if (text && wp_message_unauthenticated(core, text)) {
-        return;
-    }
-    if (!text || text->sealing == WP__SEALING__DEVICE) {
-        wp_statement_send(core, message, kind, wp_stat_reference(message).sender);
-    }
-    if (kind != WP__ANSWER__KIND__DECLINED) {
-        wp_statement_send(core, message, kind, core->identity.user);
-    }
-}
-
 /* Queues the RPCs for the message's ids from `first` on. They are sent even if the message is deleted. */
 static void rpcs_queue(
     struct wp_core *core, enum list list, int64_t key, const Wp__HomeMessage *message, size_t first)
@@ -669,18 +642,6 @@ void wp_stat_end_queue(struct wp_core *core, enum wp_stat_end end, int64_t key, 
     Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;
     reference.message = key;
     reference.recall = ask;
-    wp_row_save(core, WP_TABLE_STATS, &row, &reference.base, wp_slice(NULL, 0));
-    core->acknowledgements_asked = false;
-}
-
-void wp_stat_answer_queue(struct wp_core *core, enum wp_stat_answer answer, const Wp__HomeMessage *page)
-{
-    static const enum list lists[] = {[WP_STAT_TAKE] = UNSENT, [WP_STAT_DECLINE] = UNSENT_DECLINES};
-    struct wp_row row = {.group = lists[answer], .time_ms = core->now_ms};
-    Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;
-    reference.id = page->id;
-    reference.sender = page->from;
-    reference.opened = true;
     wp_row_save(core, WP_TABLE_STATS, &row, &reference.base, wp_slice(NULL, 0));
     core->acknowledgements_asked = false;
 }
@@ -713,9 +674,6 @@ void wp_stat_acknowledge_again(struct wp_core *core, int64_t key, const Wp__Home
         rpcs_queue(core, UNSENT, key, message, 0);
     } else if (message->stat && message->stat->decline_accepted && wp_stat_can_acknowledge(message)) {
         rpcs_queue(core, UNSENT_DECLINES, key, message, 0);
-    }
-    if (message->stat && (message->stat->acknowledged_here || wp_stat_is_declined(message->stat))) {
-        statements_send(core, message);
     }
 }
 
@@ -754,29 +712,11 @@ void wp_stat_received(struct wp_core *core, int64_t key, struct wp_slice wire_id
     } else if (wp_stat_is_declined(stat)) {
         rpcs_queue(core, UNSENT_DECLINES, key, message, known);
     }
-    /* The copy that was answered may not have been verified. */
-    if (known > 0 && stat->n_ids > known && (stat->acknowledged_here || wp_stat_is_declined(stat))) {
-        statements_send(core, message);
-    }
     wp_row_save(core, WP_TABLE_MESSAGES, &row, &message->base, wp_slice(NULL, 0));
     lists_update(core, key, message);
     wp_list_set(core, id_group(core, wp_binary_slice(message->id)), key, true);
     for (size_t i = known; i < stat->n_ids; i++) {
         wp_stat_watch(core, key, wp_binary_slice(stat->ids[i]));
-    }
-}
-
-/* Tells the people of a STAT's thread, apart from its sender, that this user has taken it. */
-static void thread_tell(struct wp_core *core, int64_t key, Wp__HomeMessage *page)
-{
-    struct wp_thread thread;
-    struct wp_people people = {0};
-    wp_thread_load(core, key, page, &thread);
-    wp_thread_people(core, &thread, &people);
-    for (size_t i = 0; i < people.count; i++) {
-        if (strcmp(people.names[i], page->from) != 0) {
-            wp_statement_send(core, page, WP__ANSWER__KIND__TAKEN, people.names[i]);
-        }
     }
 }
 
@@ -792,12 +732,8 @@ int wp_stat_acknowledge(struct wp_core *core, struct wp_row *row, Wp__HomeMessag
     }
     rpcs_queue(core, UNSENT, row->key, message, 0);
     wp_channel_acknowledge(core, message);
-    statements_send(core, message);
     if (wp_page_has_home(message)) {
         wp_act_queue_kind(core, row->key, message, WP__ACT__KIND__TAKE);
-    }
-    if (message->sealing == WP__SEALING__DEVICE) {
-        thread_tell(core, row->key, message);
     }
     return wp_stat_save(core, row, message);
 }
@@ -832,7 +768,6 @@ int wp_stat_decline(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *m
     message->stat->decline_refusals = 0;
     message->stat->decline_error = WP_OK;
     rpcs_queue(core, UNSENT_DECLINES, row->key, message, 0);
-    statements_send(core, message);
     if (wp_page_has_home(message)) {
         wp_act_queue_kind(core, row->key, message, WP__ACT__KIND__DECLINE);
     }
@@ -928,7 +863,7 @@ int wp_stat_dismiss_request(struct wp_core *core, struct wp_request *request)
     struct wp_row row;
     Wp__HomeMessage *message = NULL;
     int error = requested_get(core, request, &row, &message);
-    bool was_warned = !error && wp_page_has_alert(core, message);
+    bool was_warned = !error && (wp_refusal_dismiss(message) || wp_page_has_alert(core, message));
     if (error || !(was_warned || needs_call(&row, message)) || !wp_stat_ensure(core, message)) {
         return WP_REFUSE(request, error ? error : WP_E_NOT_FOUND, "there is no such overdue message");
     }

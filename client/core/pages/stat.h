@@ -66,10 +66,6 @@ enum wp_stat_end { WP_STAT_RECALL, WP_STAT_CLOSE };
 
 /* Queues the RPC `recall` or `close` for message `key`. With 0, the answer is not recorded. */
 void wp_stat_end_queue(struct wp_core *core, enum wp_stat_end end, int64_t key, Wp__RecallAsk *ask);
-enum wp_stat_answer { WP_STAT_TAKE, WP_STAT_DECLINE };
-
-/* Queues the RPC `acknowledge` or `decline` for a page, without recording the cluster's answer. */
-void wp_stat_answer_queue(struct wp_core *core, enum wp_stat_answer answer, const Wp__HomeMessage *page);
 /* Lets the cluster's notices find the incoming page `key`, and applies those that have come. */
 void wp_stat_watch(struct wp_core *core, int64_t key, struct wp_slice id);
 /* Queues the RPC `forward`. */

@@ -26,48 +26,6 @@ Wp__Reference wp_stat_reference(const Wp__HomeMessage *message)
     return page;
 }
 
-static void statement_queue(struct wp_core *core, const Wp__HomeMessage *message, Wp__Answer__Kind kind,
-    const char *person, bool is_replay)
-{
-    WP_ASSERT(message->stat);
-    Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
-    Wp__Letter letter = WP__LETTER__INIT;
-    Wp__Answer answer = WP__ANSWER__INIT;
-    Wp__Reference page = wp_stat_reference(message);
-    answer.kind = kind;
-    answer.page = &page;
-    answer.as_cover = wp_stat_own_role(message->stat) == NOTICE(BY_COVER);
-    outgoing.to = wp_lend_text(person);
-    outgoing.replay = is_replay;
-    letter.kind = WP__LETTER__KIND__ANSWER;
-    letter.answer = &answer;
-    letter.read = &page.id; /* So it does not go to a later holder of the name. */
-    letter.n_read = 1;
-    letter.written_ms = core->now_ms;
-    if (kind == WP__ANSWER__KIND__DECLINED) {
-        letter.written_ms = message->stat->declined_ms;
-    } else if (kind == WP__ANSWER__KIND__CLOSED) {
-        page = wp_message_reference(message); /* As its copies name it. */
-        const Wp__HomeNotice *closed = message->stat->closed;
-        letter.written_ms = closed ? closed->time_ms : message->stat->close_ms;
-        answer.by_operator = closed && !closed->by_sender;
-    } else if (message->stat->answer) {
-        letter.written_ms = message->stat->answer->time_ms;
-    }
-    (void)wp_outbox_add(core, &outgoing, &letter); /* If the queue is full, the report stays unconfirmed. */
-}
-
-void wp_statement_send(
-    struct wp_core *core, const Wp__HomeMessage *message, Wp__Answer__Kind kind, const char *person)
-{
-    statement_queue(core, message, kind, person, false);
-}
-
-void wp_closure_replay(struct wp_core *core, const Wp__HomeMessage *page, const char *person)
-{
-    statement_queue(core, page, WP__ANSWER__KIND__CLOSED, person, true);
-}
-
 static const struct {
     Wp__HomeEvent__Kind event;
     Wp__Answer__Kind answer;

@@ -10,11 +10,6 @@
 
 /* The STAT that a message is, or that it is the cluster's notice about. It borrows from the message. */
 Wp__Reference wp_stat_reference(const Wp__HomeMessage *message);
-/* Queues a statement about a STAT for one person, who may be this user. Only CLOSED is about their own. */
-void wp_statement_send(
-    struct wp_core *core, const Wp__HomeMessage *message, Wp__Answer__Kind kind, const char *person);
-/* Says that this user's page is closed, ahead of the replay that has just been queued for the person. */
-void wp_closure_replay(struct wp_core *core, const Wp__HomeMessage *page, const char *person);
 /* Turns the signed letter of `person` into a notice, which borrows from both. False: it is no statement. */
 bool wp_statement_read(struct wp_core *core, const char *person, const Wp__Letter *letter, uint64_t time_ms,
     Wp__HomeNotice *ret_notice);

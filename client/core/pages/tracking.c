@@ -48,20 +48,16 @@ static bool has_room(
     char name[24];
     (void)snprintf(name, sizeof name, "%lld", (long long)key);
     return queued && queued->n_ids < WP_READ_MAX && strcmp(queued->sender, ask->sender) == 0 &&
-           queued->from_person == ask->from_person &&
-           wp_slice_equal(wp_binary_slice(queued->page), wp_binary_slice(ask->page)) &&
-           !wp_question_open(core, "read", name);
+           queued->from_person == ask->from_person && !wp_question_open(core, "read", name);
 }
 
-/* Each RPC costs the cluster a commit, so messages that are opened together share one. `page` may be empty.
- */
-static void read_queue(struct wp_core *core, const Wp__HomeMessage *message, ProtobufCBinaryData page)
+/* Each RPC costs the cluster a commit, so messages that are opened together share one. */
+static void read_queue(struct wp_core *core, const Wp__HomeMessage *message)
 {
     ProtobufCBinaryData ids[WP_READ_MAX];
     Wp__ReadAsk ask = WP__READ_ASK__INIT;
     ask.sender = message->from;
     ask.from_person = message->sealing == WP__SEALING__DEVICE;
-    ask.page = page;
     ask.ids = ids;
     struct wp_scan scan = wp_list_scan(WP_LIST_UNSENT_READS);
     struct wp_row row;
@@ -109,7 +105,9 @@ static bool may_be_page(const Wp__HomeMessage *message)
 
 void wp_track_opened(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message)
 {
-    static const ProtobufCBinaryData no_page = {0};
+    if (message->recall && !message->mine && !message->is_set_aside) {
+        wp_act_opening_queue(core, message); /* The recall of an answer has to be seen too. */
+    }
     /* The report must not overtake the routed copy of a message that has come directly. */
     if (message->unrecorded || message->is_set_aside || !has_text(core, row, message)) {
         return;
@@ -117,61 +115,9 @@ void wp_track_opened(struct wp_core *core, const struct wp_row *row, const Wp__H
     /* An integration has no keys for a read receipt, so it learns of all its messages this way. */
     bool is_automated = message->sealing == WP__SEALING__GATEWAY && !message->passed_by[0];
     if (is_automated || may_be_page(message)) {
-        read_queue(core, message, no_page);
+        read_queue(core, message);
     }
-    if (wp_act_opening_queue(core, message)) {
-        return;
-    }
-    if (wp_message_is_follow_up(message) && message->thread->page &&
-        strcmp(message->thread->page->sender, message->from) == 0) {
-        read_queue(core, message, message->thread->page->id);
-    }
-}
-
-static bool can_be_followed(const Wp__HomeMessage *page)
-{
-    return strcmp(page->from, WP_SERVICE_NAME) != 0 && !wp_page_has_home(page);
-}
-
-bool wp_track_taken(struct wp_core *core, const Wp__HomeMessage *page)
-{
-    if (!can_be_followed(page) || page->mine) {
-        return false;
-    }
-    bool is_cover = page->stat && page->stat->cover_sender[0];
-    if (page->passed_by[0] && !is_cover && wp_page_side(core, page) == WP_SIDE_ASKER) {
-        wp_stat_answer_queue(core, WP_STAT_DECLINE, page); /* This ends only the forward. */
-        return false;
-    }
-    wp_stat_answer_queue(core, WP_STAT_TAKE, page);
-    return true;
-}
-
-void wp_track_declined(struct wp_core *core, const Wp__HomeMessage *page)
-{
-    if (can_be_followed(page) && !page->mine) {
-        wp_stat_answer_queue(core, WP_STAT_DECLINE, page);
-    }
-}
-
-/* The address whose shard is the page's home, or "" if this device is not sure of it. */
-static char *home_of(const Wp__HomeMessage *page)
-{
-    if (page->mine && wp_message_address(page).kind != WP_ADDRESS_NONE) {
-        return wp_lend_text(wp_address_of_chat(page->chat));
-    }
-    return page->home_address;
-}
-
-void wp_track_ended(struct wp_core *core, const Wp__HomeMessage *page)
-{
-    Wp__RecallAsk ask = WP__RECALL_ASK__INIT;
-    ask.id = wp_message_reference(page).id;
-    ask.address = home_of(page);
-    ask.lane = page->lane;
-    if (can_be_followed(page) && page->lane != WP__LANE__STAT && ask.address[0]) {
-        wp_stat_end_queue(core, WP_STAT_CLOSE, 0, &ask);
-    }
+    wp_act_opening_queue(core, message);
 }
 
 void wp_track_forward(struct wp_core *core, const Wp__HomeMessage *page, Wp__ForwardAsk ask)
@@ -179,16 +125,6 @@ void wp_track_forward(struct wp_core *core, const Wp__HomeMessage *page, Wp__For
     const Wp__Reference reference = wp_message_reference(page);
     ask.id = reference.id;
     ask.sender = reference.sender;
-    ask.address = home_of(page);
-    if (!ask.address[0]) { /* Only the page's home can use the list. */
-        ask.n_brought = 0;
-    }
+    ask.address = wp_lend_text(wp_address_of_chat(page->chat));
     wp_stat_forward_queue(core, &ask);
-}
-
-void wp_track_again(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message)
-{
-    if (row->state == WP__HOME_STATE__HOME_SEEN) {
-        wp_track_opened(core, row, message);
-    }
 }

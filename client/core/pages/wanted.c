@@ -140,16 +140,15 @@ static bool lacks(struct wp_core *core, const struct wp_copy_order *order, const
         return false;
     }
     if (message == page) { /* A key part for the person may have failed to open, so it does not count. */
-        bool has_read = page->stat && wp_names_have(page->stat->viewers, page->stat->n_viewers, person);
-        return request->is_unanswered && !(has_read && page->time_ms > request->enrolled_ms);
+        return request->is_unanswered;
     }
     uint64_t written_ms = wp_message_written_ms(message);
     if (written_ms > request->until_ms || (!request->is_unanswered && !wp_copies_is_recent(core, message))) {
         return false;
     }
     const Wp__HomeLink *link = message->link;
-    bool is_unsent = (link && link->state == WP_LINK(QUEUED)) || (!link && message->error == WP_E_RECALLED);
-    if (message->mine && is_unsent && wp_page_has_home(page)) {
+    bool is_refused = message->error == WP_E_RECALLED || message->error == WP_E_EXISTS;
+    if (message->mine && (link ? link->state == WP_LINK(QUEUED) : is_refused)) {
         return false; /* A text leaves only inside its act, which the home may refuse. */
     }
     if (written_ms <= request->enrolled_ms) {
@@ -158,12 +157,9 @@ static bool lacks(struct wp_core *core, const struct wp_copy_order *order, const
     bool is_linked = link && link->state == WP_LINK(LINKED);
     bool has_part = is_linked && wp_names_have(link->readers, link->n_readers, person);
     bool was_given = wp_copies_was_given(message, person);
-    if (is_linked && wp_page_has_home(page)) {
-        /* An act's recipient gets no letter, and so needs a key part. A key part alone proves nothing either,
-         * because the home erases the text when the page ends. */
-        return !has_part || !was_given;
-    }
-    return !has_part && !was_given;
+    /* An act's recipient gets no letter, and so needs a key part. A key part alone proves nothing either,
+     * because the home erases the text when the page ends. */
+    return !was_given || (is_linked && !has_part);
 }
 
 /* Takes the place of `lacks` to find out whether anything would be passed on. */

@@ -71,7 +71,7 @@ static void readers_serve(
     const struct wp_page_status *status = wp_home_status_get(core, old, &buffer);
     Wp__Lane lane = copy_lane(correction->page, old);
     for (size_t i = 0; i < people.count; i++) {
-        struct wp_copy_order order = {.person = people.names[i], .lane = lane, .lacks_all = true};
+        struct wp_copy_order order = {.person = people.names[i], .lane = lane};
         if (is_addressee(correction->page, order.person) || !may_act(row, old, status, order.person)) {
             continue;
         }

@@ -21,13 +21,13 @@
 #include "client/core/history/order.h"
 #include "client/core/keys/contacts.h"
 #include "client/core/outbox/act_queue.h"
-#include "client/core/outbox/link_queue.h"
 #include "client/core/outbox/outbox.h"
 #include "client/core/pages/copies.h"
 #include "client/core/pages/forwards.h"
 #include "client/core/pages/passed.h"
 #include "client/core/pages/stat.h"
 #include "client/core/recall/recall_outcome.h"
+#include "client/core/sending/act_text.h"
 #include "client/core/state/effects.h"
 #include "client/core/status/home_status.h"
 #include "client/core/status/recall_status.h"
@@ -440,7 +440,8 @@ static void own_erase(struct wp_core *core, struct wp_row *row, Wp__HomeMessage 
     wp_outbox_cancel(core, row->key);
     wp_stat_recalled(core, row->key, message, time_ms);
     if (wp_message_erase(core, row, message, time_ms) == WP_OK) {
-        wp_link_queue_recall(core, row->key, message);
+        wp_act_recall_queue(core, row->key, message);
+        wp_refused_text_end(core, message);
     }
 }
 
@@ -583,6 +584,27 @@ int wp_recall_close_request(struct wp_core *core, struct wp_request *request)
     return error;
 }
 
+[[nodiscard]] static int recall_check(
+    struct wp_core *core, struct wp_request *request, const Wp__HomeMessage *text)
+{
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    struct wp_page_status_buffer buffer;
+    if (wp_message_get(core, text->page_key, &row, &page) != WP_OK) {
+        return WP_OK;
+    }
+    wp_home_status_get(core, page, &buffer);
+    uint32_t index = wp_text_index(&buffer.status, wp_text_tag(wp_message_reference(text).id.data));
+    if (index == buffer.status.text_count || wp_text_can_be_recalled(&buffer.status, index)) {
+        return WP_OK;
+    }
+    if (buffer.texts[index].manner == WP_MANNER_CORRECTION) {
+        return WP_REFUSE(request, WP_E_INVALID, "a correction cannot be withdrawn; correct the page again");
+    }
+    return WP_REFUSE(
+        request, WP_E_INVALID, "the page has been passed on, so this forward cannot be withdrawn");
+}
+
 int wp_recall_request(struct wp_core *core, struct wp_request *request)
 {
     struct wp_row row;
@@ -590,6 +612,7 @@ int wp_recall_request(struct wp_core *core, struct wp_request *request)
     WP_TRY(own_get(core, request, &row, &message));
     bool is_new = !message->recall;
     if (is_new) {
+        WP_TRY(recall_check(core, request, message));
         WP_TRY(recall_begin(core, request, &row, message));
     }
     WP_TRY(replies_recall(core, request, row.key, message, is_new));

@@ -19,7 +19,6 @@
 #include "client/core/receiving/restore_check.h"
 #include "client/core/sending/act_pump.h"
 #include "client/core/sending/held_parts.h"
-#include "client/core/sending/link_pump.h"
 #include "client/core/sending/outbox_pump.h"
 #include "client/core/state/questions.h"
 #include "proto/address.h"
@@ -154,8 +153,7 @@ void wp_answer_take(struct wp_core *core, const struct wp_connection_event *even
         return; /* The RPC was sent twice, and this is the second answer. */
     }
     if (wp_held_parts_answer(core, question, event) || wp_restore_check_answer(core, question, event) ||
-        wp_links_answer(core, question, event) || wp_acts_answer(core, question, event) ||
-        wp_replay_answer(core, question, event)) {
+        wp_acts_answer(core, question, event) || wp_replay_answer(core, question, event)) {
         return;
     }
     if (strcmp(question->method, "acknowledge") == 0 || strcmp(question->method, "decline") == 0 ||

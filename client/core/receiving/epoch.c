@@ -11,7 +11,6 @@
 #include "base/log.h"
 #include "client/core/history/messages.h"
 #include "client/core/outbox/act_queue.h"
-#include "client/core/outbox/link_queue.h"
 #include "client/core/outbox/outbox.h"
 #include "client/core/pages/copies.h"
 #include "client/core/pages/home.h"
@@ -164,12 +163,6 @@ static void copies_replay(struct wp_core *core, const Wp__HomeMessage *message, 
         copy.resends.len = copy.lane == WP__LANE__STAT ? copy.resends.len : 0;
         bool gone = group && group->epoch > 0 && !wp_groups_lists(group->members, group->n_members, person);
         int error = gone ? WP_E_UNKNOWN_RECIPIENT : replay_queue(core, copy, letter, person);
-        if (!error && is_closed(message)) {
-            wp_closure_replay(core, message, person);
-        }
-        if (!error && wp_message_is_listed(message)) {
-            wp_copies_replay(core, outgoing.message, message, person);
-        }
         if (error) {
             wp_outcome_add(core, wp_binary_slice(message->id), person,
                 error == WP_E_EXPIRED ? WP__HOME_STATE__HOME_EXPIRED : WP__HOME_STATE__HOME_REFUSED,
@@ -222,10 +215,9 @@ static void history_replay(struct wp_core *core, uint32_t ttl_default_s)
             message_replay(core, &row, message, ttl_default_s);
         } else if (age_s(core, message) < (uint64_t)DAY_S) {
             wp_stat_acknowledge_again(core, row.key, message);
-            wp_track_again(core, &row, message);
-        }
-        if (message->link && !wp_act_text_waits(core, row.key, message)) {
-            wp_link_queue_repeat(core, row.key);
+            if (row.state == WP__HOME_STATE__HOME_SEEN) {
+                wp_track_opened(core, &row, message);
+            }
         }
     }
 }

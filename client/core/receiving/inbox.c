@@ -26,7 +26,6 @@
 #include "client/core/history/sequence.h"
 #include "client/core/keys/contacts.h"
 #include "client/core/keys/released.h"
-#include "client/core/outbox/link_queue.h"
 #include "client/core/outbox/outbox.h"
 #include "client/core/outbox/reactions.h"
 #include "client/core/pages/correction.h"
@@ -42,12 +41,12 @@
 #include "client/core/pages/stat_raise.h"
 #include "client/core/pages/statement.h"
 #include "client/core/pages/tracking.h"
-#include "client/core/pages/unlinked_copies.h"
 #include "client/core/pages/wanted.h"
 #include "client/core/recall/recall.h"
 #include "client/core/recall/recall_outcome.h"
 #include "client/core/receiving/restore_check.h"
 #include "client/core/receiving/role_messages.h"
+#include "client/core/sending/act_text.h"
 #include "client/core/state/effects.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
@@ -412,9 +411,6 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
         wp_following_stored(core, key, &message);
         wp_correction_apply(core, key, &message);
     }
-    if (is_new && page != 0) {
-        wp_unlinked_copies_for_covers(core, page);
-    }
     bool follows_role =
         message.thread && message.thread->page && wp_address_parse(message.addressed).kind == WP_ADDRESS_ROLE;
     if (is_new && !in->linked && message.lacks_page &&
@@ -429,9 +425,6 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     }
     if (message.stat) {
         wp_stat_received(core, key, in->direct ? wp_slice(NULL, 0) : in->id);
-        if (again && !is_new) {
-            wp_link_queue_repeat_page(core, key);
-        }
         if (is_new && !wp_message_unauthenticated(core, &message)) {
             wp_notices_replace(core, key);
         }
@@ -585,7 +578,6 @@ static void read_take(struct wp_core *core, const struct incoming *in, const Wp_
             wp_outcome_add(
                 core, id, in->sender, WP__HOME_STATE__HOME_READ, WP_OK, written_of(letter, core->now_ms));
             wp_link_read_note(core, id, in->sender);
-            wp_unlinked_copies_for_viewer(core, id, in->sender);
         } else if (id.size == WP_UUID_SIZE &&
                    wp_message_find(core, letter->to, id, &row, &message, person) == WP_OK &&
                    row.state == WP__HOME_STATE__HOME_NEW) {
@@ -608,12 +600,6 @@ static void answer_take(struct wp_core *core, const struct incoming *in, const W
         wp_statement_read(core, in->sender, letter, written_of(letter, core->now_ms), &statement)) {
         wp_stat_notice_take(core, wp_binary_slice(letter->answer->page->id), &statement);
         wp_wanted_review(core);
-        struct wp_row row;
-        Wp__HomeMessage *page;
-        if (letter->answer->kind == WP__ANSWER__KIND__TAKEN &&
-            wp_reference_find(core, letter->answer->page, &row, &page) == WP_OK) {
-            wp_unlinked_copies_for_taker(core, row.key, in->sender);
-        }
     }
 }
 

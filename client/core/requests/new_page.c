@@ -1,27 +1,19 @@
 #include "client/core/requests/new_page.h"
 
-#include <sodium.h>
 #include <string.h>
 #include <sys/param.h>
-#include <time.h>
 
 #include "base/error.h"
 #include "base/json.h"
 #include "base/try.h"
 #include "client/core/history/messages.h"
 #include "client/core/history/page_source.h"
-#include "client/core/history/photos.h"
-#include "client/core/people/names.h"
 #include "client/core/receiving/restore_check.h"
 #include "client/core/requests/reply.h"
-#include "client/core/state/fold.h"
 #include "client/core/status/home_status.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
 #include "proto/group_id.h"
-
-#define UTC_OFFSET_MAX_S (INT64_C(18) * 3600)
-#define TIME_SIZE 32U
 
 [[nodiscard]] static int as_page_read(struct wp_request *request, bool *ret_as_page)
 {
@@ -161,88 +153,4 @@ json_t *wp_correction_askers(struct wp_core *core, const struct wp_request *requ
         }
     }
     return names;
-}
-
-/* The core knows no time zone, so the request states the user's. Otherwise the time is marked as UTC. */
-[[nodiscard]] static int written_format(
-    struct wp_request *request, const Wp__HomeMessage *message, char ret_text[TIME_SIZE])
-{
-    const json_t *offset = json_object_get(request->in, "utc_offset");
-    json_int_t offset_s = json_integer_value(offset);
-    if ((offset && !json_is_integer(offset)) || offset_s < -UTC_OFFSET_MAX_S || offset_s > UTC_OFFSET_MAX_S) {
-        return WP_REFUSE(
-            request, WP_E_INVALID, "\"utc_offset\" must be a number of seconds, within 18 hours");
-    }
-    time_t seconds = (time_t)(wp_message_written_ms(message) / 1000) + (time_t)offset_s;
-    struct tm parts = {0};
-    gmtime_r(&seconds, &parts);
-    (void)strftime(ret_text, TIME_SIZE, offset ? "%Y-%m-%d %H:%M" : "%Y-%m-%d %H:%M UTC", &parts);
-    return WP_OK;
-}
-
-[[nodiscard]] static int photo_add(struct wp_core *core, int64_t key, json_t *send)
-{
-    struct wp_slice jpeg;
-    WP_TRY(wp_photo_load(core, key, &jpeg));
-    size_t size = sodium_base64_ENCODED_LEN(jpeg.size, sodium_base64_VARIANT_ORIGINAL);
-    char *text = wp_arena_alloc(&core->arena, size);
-    if (!text) {
-        return WP_E_NOMEM;
-    }
-    sodium_bin2base64(text, size, jpeg.data, jpeg.size, sodium_base64_VARIANT_ORIGINAL);
-    if (json_object_set_new(send, "photo", json_string(text))) {
-        return WP_E_NOMEM;
-    }
-    return WP_OK;
-}
-
-/* The page is urgent, because that is the lowest lane in which its sender is warned if nobody opens it. */
-[[nodiscard]] static int quoting_page_make(struct wp_core *core, struct wp_request *request,
-    struct wp_row *row, Wp__HomeMessage *message, json_t **ret_send)
-{
-    char written[TIME_SIZE];
-    const char *to = wp_json_string(request->in, "to"), *note = wp_json_text(request->in, "text");
-    if (!to || !wp_address_valid(to) || strcmp(to, core->identity.user) == 0) {
-        return WP_REFUSE(request, WP_E_INVALID, "\"to\" must name another user; for a role, name its holder");
-    }
-    WP_TRY(written_format(request, message, written));
-    json_t *quoted = wp_text_json(row->body); /* Reading a name overwrites the row's text. */
-    json_t *text = json_sprintf("%s%sForwarded from %s, %s: %s%s", note, note[0] ? "\n" : "",
-        wp_display_name(core, message->from), written, message->photo ? "[photo] " : "",
-        quoted ? json_string_value(quoted) : "");
-    json_t *send = NULL;
-    int error = WP_E_NOMEM;
-    if (quoted && (send = json_pack("{s:s, s:s, s:O}", "to", to, "lane", "urgent", "text", text))) {
-        error = WP_OK;
-    }
-    if (!error && message->photo) {
-        error = photo_add(core, row->key, send);
-    }
-    json_decref(quoted);
-    json_decref(text);
-    if (!error) { /* A recall of the chat message cannot remove the quotation, and must say so. */
-        message->exposed = true;
-        error = wp_row_save(core, WP_TABLE_MESSAGES, row, &message->base, wp_slice(NULL, 0));
-    }
-    if (error) {
-        json_decref(send);
-        return error;
-    }
-    *ret_send = send;
-    return WP_OK;
-}
-
-int wp_chat_forward_read(struct wp_core *core, struct wp_request *request, json_t **ret_send)
-{
-    struct wp_row row;
-    Wp__HomeMessage *message;
-    bool as_page = false;
-    WP_TRY(as_page_read(request, &as_page));
-    if (as_page) {
-        WP_TRY(wp_named_message_get(core, request, NULL, &row, &message));
-        if (wp_chat_forwards_as_page(&row, message)) {
-            return quoting_page_make(core, request, &row, message, ret_send);
-        }
-    }
-    return wp_forward_request_read(core, request, ret_send);
 }

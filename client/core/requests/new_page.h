@@ -14,8 +14,5 @@
     struct wp_core *core, struct wp_request *request, json_t **ret_send);
 /* The usernames of the colleagues who were added to the page that the request corrects. */
 json_t *wp_correction_askers(struct wp_core *core, const struct wp_request *request);
-/* Likewise for `forward`. With `as_page`, a chat message is quoted in a new page. Anything else goes to
- * wp_forward_request_read. */
-[[nodiscard]] int wp_chat_forward_read(struct wp_core *core, struct wp_request *request, json_t **ret_send);
 
 #endif

@@ -13,6 +13,7 @@
 #include "client/core/recall/recall.h"
 #include "client/core/requests/reply.h"
 #include "client/core/status/home_status.h"
+#include "client/core/status/refusal.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/status.h"
 #include "proto/group_id.h"
@@ -21,7 +22,7 @@ struct page {
     struct wp_row row;
     Wp__HomeMessage *message;
     struct wp_work work;
-    bool has_home;
+    bool has_home, takes_texts;
 };
 
 [[nodiscard]] static int page_get(struct wp_core *core, struct wp_request *request, struct page *ret_page)
@@ -29,6 +30,7 @@ struct page {
     WP_TRY(wp_named_page_get(core, request, NULL, &ret_page->row, &ret_page->message));
     wp_work_get(core, &ret_page->row, ret_page->message, &ret_page->work);
     ret_page->has_home = wp_page_has_home(ret_page->message);
+    ret_page->takes_texts = wp_page_takes_texts(core, ret_page->message);
     return WP_OK;
 }
 
@@ -68,17 +70,6 @@ bool wp_page_is_forwarded_stat(struct wp_core *core, const struct wp_request *re
     return wp_stat_save(core, &page->row, page->message);
 }
 
-[[nodiscard]] static int answer_write(
-    const struct page *page, const char *answer, const char *text, json_t **ret_send)
-{
-    bool is_teams =
-        wp_message_address(page->message).kind == WP_ADDRESS_TEAM && !page->work.home.part.forwarder;
-    bool is_routine = is_teams || (page->has_home && page->message->lane == WP__LANE__ROUTINE);
-    *ret_send = json_pack("{s:I, s:s, s:s, s:s}", "page", (json_int_t)page->row.key, "answer", answer, "text",
-        text, "lane", is_routine ? "routine" : "urgent");
-    return *ret_send ? WP_OK : WP_E_NOMEM;
-}
-
 [[nodiscard]] static int take(struct wp_core *core, struct page *page)
 {
     if (wp_stat_can_acknowledge(page->message)) {
@@ -107,10 +98,18 @@ bool wp_page_is_forwarded_stat(struct wp_core *core, const struct wp_request *re
         if (!work->is_own && !has_reason) {
             return WP_OK;
         }
+    } else if (!page->takes_texts) {
+        WP_TRY(act_queue(core, page, WP__ACT__KIND__DECLINE));
     }
-    WP_TRY(answer_write(page, "cant", has_reason ? reason : "I can't take this page.", ret_send));
-    json_object_set_new(*ret_send, "automatic", json_boolean(!has_reason));
-    return WP_OK;
+    if (!page->takes_texts && !has_reason) {
+        return WP_OK;
+    }
+    bool is_teams = wp_message_address(page->message).kind == WP_ADDRESS_TEAM && !work->home.part.forwarder;
+    bool is_routine = is_teams || page->message->lane == WP__LANE__ROUTINE;
+    *ret_send = json_pack("{s:I, s:s, s:s, s:s, s:b}", "page", (json_int_t)page->row.key, "answer", "cant",
+        "text", has_reason ? reason : "I can't take this page.", "lane", is_routine ? "routine" : "urgent",
+        "automatic", !has_reason);
+    return *ret_send ? WP_OK : WP_E_NOMEM;
 }
 
 /* Whether the other side has written something that this user has to read first. A placeholder that the user
@@ -125,12 +124,11 @@ static bool has_unread_text(struct wp_core *core, struct page *page)
     for (size_t i = 0; i < thread.count; i++) {
         struct wp_row row;
         Wp__HomeMessage *reply;
-        uint8_t id[WP_UUID_SIZE];
         const struct wp_arena outer = wp_scope_begin(core);
-        uint32_t index = UINT32_MAX;
+        uint32_t index = UINT32_MAX, seen_tag = 0;
         if (wp_message_get(core, thread.keys[i], &row, &reply) == WP_OK && !reply->mine) {
-            memcpy(id, reply->id.data, sizeof id);
-            index = wp_text_index(&buffer.status, wp_text_tag(id));
+            seen_tag = wp_act_seen_tag(reply);
+            index = wp_text_index(&buffer.status, wp_text_tag(reply->id.data));
             found =
                 found || (index == buffer.status.text_count && wp_row_is_unread(&row) &&
                              wp_message_is_follow_up(reply) && page->work.home.part.side != WP_SIDE_ASKER);
@@ -140,7 +138,7 @@ static bool has_unread_text(struct wp_core *core, struct page *page)
             continue;
         }
         if (!wp_row_is_unread(&row)) {
-            wp_act_text_seen(core, page->message, wp_slice(id, sizeof id));
+            wp_act_text_seen(core, page->message, seen_tag);
         } else if (buffer.texts[index].side == WP_SIDE_ASKER && page->work.home.part.side != WP_SIDE_ASKER) {
             found = true;
         }
@@ -163,7 +161,7 @@ static bool has_unread_text(struct wp_core *core, struct page *page)
         if (!is_asker && wp_json_is(request->in, "manner", "urgent")) {
             json_object_set_new(*ret_send, "manner", json_string("urgent"));
         }
-    } else if (stops_taker && !wp_json_true(request->in, "announced")) {
+    } else if (stops_taker) {
         *ret_send = json_pack("{s:s, s:b}", "text", "I have ended this page.", "quiet", true);
     } else {
         return WP_OK;
@@ -213,7 +211,13 @@ static bool has_unread_text(struct wp_core *core, struct page *page)
         return WP_REFUSE(
             request, WP_E_INVALID, "only somebody who waits for the answer to a page can thank for it");
     }
+    if (!page->has_home) {
+        return WP_REFUSE(request, WP_E_INVALID, "this page is no longer tracked; finish it instead");
+    }
     (void)has_unread_text(core, page);
+    if (!page->takes_texts) {
+        return act_queue(core, page, WP__ACT__KIND__THANK);
+    }
     *ret_send = json_pack("{s:I, s:s, s:s, s:s, s:b}", "page", (json_int_t)page->row.key, "answer", "thank",
         "manner", "quiet", "text", "Thanks", "automatic", true);
     return *ret_send ? WP_OK : WP_E_NOMEM;
@@ -222,6 +226,12 @@ static bool has_unread_text(struct wp_core *core, struct page *page)
 int wp_page_action_begin(struct wp_core *core, struct wp_request *request, json_t **ret_send)
 {
     struct page page;
+    if (asks(request, "finish") || asks(request, "done") || asks(request, "hide")) {
+        WP_TRY(wp_named_page_get(core, request, NULL, &page.row, &page.message));
+        if (wp_refusal_dismiss(page.message)) {
+            WP_TRY(wp_message_change_quietly(core, &page.row, page.message));
+        }
+    }
     WP_TRY(page_get(core, request, &page));
     const struct wp_work *work = &page.work;
     const Wp__HomeStat *stat = page.message->stat;

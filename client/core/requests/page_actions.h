@@ -1,9 +1,8 @@
 /* Take, Can't, Done and Hide, for every kind of page.
  *
- * The answer to an open STAT goes to the cluster (stat.h). Any other is a statement between devices, which
- * wakes no phone. Two answers are replies instead: Can't, which must ring, and the Take of a team's page,
- * because every letter to a team wakes its members. A sender who ends a taken page also says so in a reply,
- * because its taker may be on the way. The cluster is told of each too (tracking.h). */
+ * Each is an act (outbox/act_queue.h), and the answer to an open STAT also has an RPC of its own (stat.h). A
+ * Can't carries a text, so that it rings. So does the Done of a sender whose page is taken, because its taker
+ * may be on the way. On a page without a home, Done and Hide are local. */
 #ifndef WP_CORE_PAGE_ACTIONS_H
 #define WP_CORE_PAGE_ACTIONS_H
 

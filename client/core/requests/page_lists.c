@@ -274,6 +274,10 @@ int wp_page_request(struct wp_core *core, struct wp_request *request)
     int64_t page = row.key;
     json_object_set_new(request->out, "page", wp_page_json(core, page));
     WP_TRY(wp_message_get(core, page, &row, &message));
+    if (message->awaits_look) {
+        message->awaits_look = false;
+        WP_TRY(wp_row_save(core, WP_TABLE_MESSAGES, &row, &message->base, wp_slice(NULL, 0)));
+    }
     json_t *to = wp_reply_recipients_json(core, page, message);
     json_object_set_new(request->out, "list", wp_page_people_json(core, page, message));
     json_object_set_new(request->out, "also", further_readers_json(core, message, to));

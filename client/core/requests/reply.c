@@ -9,12 +9,15 @@
 #include "base/json.h"
 #include "base/try.h"
 #include "client/core/history/messages.h"
+#include "client/core/history/page_source.h"
 #include "client/core/pages/pagers.h"
 #include "client/core/pages/stat.h"
 #include "client/core/people/groups.h"
 #include "client/core/people/names.h"
+#include "client/core/requests/quoting_page.h"
 #include "client/core/requests/text_act.h"
 #include "client/core/status/home_status.h"
+#include "client/core/status/refusal.h"
 #include "client/core/status/role_status.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/status.h"
@@ -229,12 +232,12 @@ static char **names_copy(struct wp_core *core, const struct wp_people *people)
         core, (const void *)people->names, people->count * sizeof(char *), sizeof(char *));
 }
 
-/* Somebody who is new to the thread is given the page, and its sender must then hear of that. */
 [[nodiscard]] static int list_prepare(
     struct wp_core *core, struct wp_request *request, const struct subject *subject, Wp__HomeMessage *message)
 {
     const Wp__HomeMessage *page = subject->thread.page;
-    struct wp_people people = {0}, newcomers = {0};
+    const char *reader = wp_json_string(request->in, "forward_to");
+    struct wp_people people = {0};
     WP_TRY(people_read(core, request, &people));
     if (message->lane == WP__LANE__STAT) {
         return WP_REFUSE(request, WP_E_INVALID, "a STAT needs a user, team or role, so that it can escalate");
@@ -242,30 +245,15 @@ static char **names_copy(struct wp_core *core, const struct wp_people *people)
     if (wp_message_stays_in_group(page)) {
         return WP_REFUSE(request, WP_E_DENIED, "what is written in a group stays among its members");
     }
-    if (core->outgoing_count + people.count * (subject->thread.count + 2) >= WP_OUTBOX_MAX) {
+    if (core->outgoing_count + people.count >= WP_OUTBOX_MAX) {
         return WP_REFUSE(
             request, WP_E_FULL, "too many messages are queued; try again after this device reconnects");
     }
-    const struct wp_people known = people_of(core, subject);
-    const char *chosen = wp_json_string(request->in, "forward_to");
-    for (size_t i = 0; i < people.count; i++) {
-        if (!wp_names_have(known.names, known.count, people.names[i]) ||
-            (chosen && strcmp(chosen, people.names[i]) == 0)) {
-            wp_people_add(core, &newcomers, people.names[i]);
-        }
-    }
-    if (newcomers.count > 0) {
-        WP_TRY(forwarding_check(request, page));
-        if (wp_names_have(known.names, known.count, page->from) &&
-            !wp_names_have(people.names, people.count, page->from)) {
-            return WP_REFUSE(request, WP_E_INVALID,
-                "a message that forwards a page must also go to its sender, %s", page->from);
-        }
-    }
     message->thread->people = names_copy(core, &people);
     message->thread->n_people = people.count;
-    message->thread->newcomers = names_copy(core, &newcomers);
-    message->thread->n_newcomers = newcomers.count;
+    if (reader) {
+        wp_names_add(core, &message->thread->newcomers, &message->thread->n_newcomers, reader);
+    }
     message->chat = subject->message->chat;
     message->people_known = message->posted = true;
     return core->failed;
@@ -368,6 +356,47 @@ int wp_reply_prepare(
     return core->failed;
 }
 
+int wp_newcomers_read(struct wp_core *core, struct wp_request *request, json_t **ret_requests)
+{
+    struct subject subject;
+    struct wp_people people = {0};
+    const json_t *reply_to = json_object_get(request->in, "reply_to");
+    if (!reply_to || !json_object_get(request->in, "people") || wp_json_is(request->in, "lane", "stat") ||
+        json_object_get(request->in, "to") || json_object_get(request->in, "team")) {
+        return WP_OK;
+    }
+    WP_TRY(subject_get(core, request, reply_to, &subject));
+    WP_TRY(people_read(core, request, &people));
+    const struct wp_people known = people_of(core, &subject);
+    bool is_page = wp_message_is_page(subject.thread.page);
+    json_t *requests = json_array(), *others = json_array();
+    for (size_t i = 0; i < people.count; i++) {
+        if (wp_names_have(known.names, known.count, people.names[i])) {
+            json_array_append_new(others, json_string(people.names[i]));
+            continue;
+        }
+        json_t *forward = json_pack(
+            "{s:s, s:I, s:s}", "do", "forward", "key", (json_int_t)subject.key, "to", people.names[i]);
+        if (!is_page || json_array_size(requests) == 0) { /* A page's later newcomers get this one with it. */
+            json_object_set(forward, "text", json_object_get(request->in, "text"));
+            json_object_set(forward, "photo", json_object_get(request->in, "photo"));
+        }
+        json_array_append_new(requests, forward);
+    }
+    if (json_array_size(requests) > 0 && json_array_size(others) > 0 &&
+        !wp_page_takes_texts(core, subject.thread.page)) {
+        json_t *reply = json_copy(request->in); /* No home gives them the note. */
+        json_object_set(reply, "people", others);
+        json_array_append_new(requests, reply);
+    }
+    if (json_array_size(requests) > 0) {
+        *ret_requests = json_incref(requests);
+    }
+    json_decref(requests);
+    json_decref(others);
+    return WP_OK;
+}
+
 int wp_forward_request_read(struct wp_core *core, struct wp_request *request, json_t **ret_send)
 {
     struct subject subject;
@@ -376,9 +405,17 @@ int wp_forward_request_read(struct wp_core *core, struct wp_request *request, js
     if (!to || !wp_address_valid(to) || strcmp(to, core->identity.user) == 0) {
         return WP_REFUSE(request, WP_E_INVALID, "\"to\" must name another user; for a role, name its holder");
     }
+    struct wp_row row;
+    WP_TRY(wp_named_message_get(core, request, NULL, &row, &subject.message));
+    if (wp_chat_forwards_as_page(&row, subject.message)) {
+        return wp_quoting_forward_make(core, request, row.key, ret_send);
+    }
     WP_TRY(subject_get(core, request, NULL, &subject));
     WP_TRY(forwarding_check(request, subject.thread.page));
     WP_TRY(wp_passing_check(core, request, subject.thread.page));
+    if (!wp_page_takes_texts(core, subject.thread.page) && !wp_message_stays_in_group(subject.thread.page)) {
+        return wp_quoting_forward_make(core, request, subject.thread.key, ret_send);
+    }
     struct wp_people people = {0};
     wp_people_add(core, &people, to);
     wp_thread_people(core, &subject.thread, &people);
@@ -391,27 +428,11 @@ int wp_forward_request_read(struct wp_core *core, struct wp_request *request, js
     *ret_send = json_pack("{s:I, s:b, s:o, s:o, s:s}", "reply_to", (json_int_t)subject.key, "quote", false,
         "people", names, "text", text, "forward_to", to);
     json_object_set(*ret_send, "instead", json_object_get(request->in, "instead"));
+    json_object_set(*ret_send, "photo", json_object_get(request->in, "photo"));
     json_object_set(*ret_send, "as", json_object_get(request->in, "as"));
     json_object_set(*ret_send, "hand_over", json_object_get(request->in, "hand_over"));
     json_object_set_new(*ret_send, "manner", json_string(note && note[0] ? "note" : "quiet"));
     return *ret_send ? WP_OK : WP_E_NOMEM;
-}
-
-/* Whether the person's last word on the page was a reply, and not a forward or Can't. */
-static bool is_talking(struct wp_core *core, const struct wp_thread *thread, const char *person)
-{
-    bool is_found = false, is_reply = false;
-    for (size_t i = thread->count; !is_found && i-- > 0;) {
-        struct wp_row row;
-        Wp__HomeMessage *reply;
-        const struct wp_arena outer = wp_scope_begin(core);
-        is_found =
-            wp_message_get(core, thread->keys[i], &row, &reply) == WP_OK && strcmp(reply->from, person) == 0;
-        is_reply = is_found && (!reply->thread || (reply->thread->n_newcomers == 0 &&
-                                                      reply->thread->effect != WP__THREAD__EFFECT__DECLINES));
-        wp_scope_end(core, outer);
-    }
-    return is_reply;
 }
 
 /* The members of `send` that say who gets a reply. Once the page is taken, replies no longer ring a holder
@@ -422,15 +443,15 @@ static json_t *route_json(struct wp_core *core, int64_t key, Wp__HomeMessage *pa
     struct wp_page_status_buffer buffer;
     struct wp_people people = {0};
     wp_thread_load(core, key, page, &subject.thread);
-    const struct wp_page_status *status = wp_home_status_get(core, page, &buffer);
     const struct wp_people all = people_of(core, &subject);
-    /* Somebody whom the sender has added does not know who took the page before. */
-    bool is_settled = strcmp(page->passed_by, page->from) != 0 && status->was_taken &&
-                      (page->lane != WP__LANE__STAT || !page->mine || wp_stat_is_taken(page->stat));
+    bool is_taken = wp_home_status_get(core, page, &buffer)->was_taken;
     json_t *names = json_array();
-    for (size_t i = 0; is_settled && i < all.count; i++) {
-        if (wp_part_is_engaged(status, wp_part_find(status, all.names[i])) ||
-            strcmp(all.names[i], page->from) == 0 || is_talking(core, &subject.thread, all.names[i])) {
+    for (size_t i = 0; is_taken && i < all.count; i++) {
+        const struct wp_page_part *part = wp_part_find(&buffer.status, all.names[i]);
+        bool has_part =
+            part && (wp_part_is_open(part) || part->state == WP_PART_DONE) &&
+            (part->turn > 0 || part->has_taken || wp_part_has_written(&buffer.status, part, false));
+        if (has_part || strcmp(all.names[i], page->from) == 0) {
             wp_people_add(core, &people, all.names[i]);
         }
     }
@@ -488,6 +509,11 @@ json_t *wp_reply_recipients_json(struct wp_core *core, int64_t key, Wp__HomeMess
     if (!is_answerable(page)) {
         return out;
     }
+    const char *next = wp_page_continues_to(core, page);
+    if (next) {
+        json_array_append_new(out, recipient_json(core, next));
+        return out;
+    }
     json_t *route = route_json(core, key, page);
     const json_t *names = json_object_get(route, "people");
     if (!names) {
@@ -536,6 +562,11 @@ int wp_page_reply_read(struct wp_core *core, struct wp_request *request, json_t 
     }
     int error = wp_manner_read(core, request, &row, page, send);
     if (error) {
+        json_decref(send);
+        return error;
+    }
+    if (wp_page_continues_to(core, page)) {
+        error = wp_continuation_make(core, request, row.key, send, ret_send);
         json_decref(send);
         return error;
     }

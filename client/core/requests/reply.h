@@ -14,6 +14,9 @@
 
 /* The request `thread`. */
 [[nodiscard]] int wp_thread_request(struct wp_core *core, struct wp_request *request);
+/* If the `people` of a `send` are not all in its thread, sets *ret_requests to a list of the requests that it
+ * stands for, which the caller owns: a `forward` for each newcomer, and a `send` if others need one. */
+[[nodiscard]] int wp_newcomers_read(struct wp_core *core, struct wp_request *request, json_t **ret_requests);
 /* Turns the request `forward` into the members of a `send`, which the caller owns. */
 [[nodiscard]] int wp_forward_request_read(
     struct wp_core *core, struct wp_request *request, json_t **ret_send);

@@ -16,7 +16,6 @@
 #include "client/core/history/preferences.h"
 #include "client/core/history/sequence.h"
 #include "client/core/keys/contacts.h"
-#include "client/core/outbox/link_queue.h"
 #include "client/core/outbox/outbox.h"
 #include "client/core/pages/forwards.h"
 #include "client/core/pages/listed_reply.h"
@@ -25,7 +24,6 @@
 #include "client/core/pages/placeholder.h"
 #include "client/core/pages/stat.h"
 #include "client/core/pages/tracking.h"
-#include "client/core/pages/unlinked_copies.h"
 #include "client/core/people/groups.h"
 #include "client/core/people/names.h"
 #include "client/core/people/ring_callers.h"
@@ -41,6 +39,7 @@
 #include "client/core/requests/page_actions.h"
 #include "client/core/requests/page_lists.h"
 #include "client/core/requests/push.h"
+#include "client/core/requests/quoting_page.h"
 #include "client/core/requests/reply.h"
 #include "client/core/requests/role_requests.h"
 #include "client/core/requests/sign_ins.h"
@@ -216,13 +215,15 @@ static int message_send(struct wp_core *core, struct wp_request *request)
     error = error || !outgoing.has_outsiders ? error : wp_pagers_send(core, outgoing.message, &pagers);
     if (!error && route != WP_TEXT_BY_LETTERS) {
         error = wp_text_act_queue(core, request->in, outgoing.message, route);
-    } else if (!error && page != 0) {
-        wp_link_queue_add(core, outgoing.message);
-        wp_unlinked_copies_for_covers(core, page);
+    }
+    const json_t *continued = json_object_get(request->in, "continues");
+    if (continued) {
+        page = json_integer_value(continued);
+        json_object_set_new(request->out, "continued", json_true());
     }
     if (!error && json_is_true(json_object_get(request->in, "ends_draft"))) {
         error = wp_draft_delete(
-            core, json_object_get(request->in, "page") ? wp_page_draft_name(core, page) : message.chat);
+            core, continued || json_object_get(request->in, "page") ? wp_page_draft_name(core, page) : message.chat);
     }
     struct wp_row row;
     Wp__HomeMessage *stored = NULL;
@@ -250,12 +251,45 @@ static int send_as(struct wp_core *core, struct wp_request *request,
     return error;
 }
 
+static int do_forward(struct wp_core *core, struct wp_request *request)
+{
+    return send_as(core, request, wp_forward_request_read, message_send);
+}
+
+/* Each person in `people` who is new to the thread gets a forward. The reply has the first. */
+static int newcomers_forward(struct wp_core *core, struct wp_request *request, const json_t *forwards)
+{
+    json_t *in = request->in;
+    int error = WP_OK;
+    for (size_t i = 0; i < json_array_size(forwards) && !error; i++) {
+        json_t *first = json_incref(json_object_get(request->out, "message"));
+        request->in = json_array_get(forwards, i);
+        wp_arena_reset(&core->arena);
+        error = json_object_get(request->in, "people") ? message_send(core, request) : do_forward(core, request);
+        if (first) {
+            json_object_set_new(request->out, "message", first);
+        }
+    }
+    request->in = in;
+    return error;
+}
+
 static int do_send(struct wp_core *core, struct wp_request *request)
 {
+    json_t *forwards = NULL;
     if (json_object_get(request->in, "page")) {
         return send_as(core, request, wp_page_reply_read, message_send);
     }
-    return message_send(core, request);
+    WP_TRY(wp_newcomers_read(core, request, &forwards));
+    int error = forwards ? newcomers_forward(core, request, forwards) : message_send(core, request);
+    json_decref(forwards);
+    return error;
+}
+
+static int do_continue(struct wp_core *core, struct wp_request *request)
+{
+    WP_TRY(send_as(core, request, wp_continue_request_read, message_send));
+    return wp_continue_request_end(core, request);
 }
 
 /* Sends a photo after the message `first`, and on its page if it has one: four photos are not four STATs. */
@@ -300,11 +334,6 @@ static int do_send_all(struct wp_core *core, struct wp_request *request)
         WP_TRY(wp_core_fail(core, sequel_send(core, request->in, first, json_array_get(more, i))));
     }
     return WP_OK;
-}
-
-static int do_forward(struct wp_core *core, struct wp_request *request)
-{
-    return send_as(core, request, wp_chat_forward_read, message_send);
 }
 
 /* Whoever was added to the old page may be acting on its answer, and so is added to the new one. If that is
@@ -898,7 +927,7 @@ int wp_request_do(struct wp_core *core, struct wp_request *request)
         {"callers", wp_ring_callers_request}, {"recall", do_recall},
         {"previewed", wp_recall_previewed_request}, {"react", wp_react_request},
         {"preference", wp_preference_request}, {"close", wp_recall_close_request},
-        {"directory", wp_directory_request}, {"correct", do_correct}, {"sign-ins", wp_sign_ins_request},
+        {"directory", wp_directory_request}, {"correct", do_correct}, {"continue", do_continue}, {"sign-ins", wp_sign_ins_request},
         {"end-session", wp_end_session_request}, {"extend", wp_extend_request}};
     const char *name = json_string_value(json_object_get(request->in, "do"));
     for (unsigned i = 0; name && i < sizeof verbs / sizeof verbs[0]; i++) {

@@ -7,7 +7,6 @@
 #include "base/try.h"
 #include "client/core/history/messages.h"
 #include "client/core/outbox/act_queue.h"
-#include "client/core/pages/home.h"
 #include "client/core/pages/statement.h"
 #include "client/core/status/home_status.h"
 #include "client/core/status/status.h"
@@ -113,11 +112,8 @@ int wp_passing_check(struct wp_core *core, struct wp_request *request, const Wp_
     if ((passing == WP_PASS_ADD || passing == WP_PASS_INSTEAD) && !is_asker) {
         return WP_REFUSE(request, WP_E_INVALID, "only somebody who is waiting for the answer can do that");
     }
-    if (passing == WP_PASS_FOR_ASKER && (is_asker || !page->status || !wp_page_has_home(page))) {
+    if (passing == WP_PASS_FOR_ASKER && is_asker) {
         return WP_REFUSE(request, WP_E_INVALID, "you cannot choose who waits for the answer to this page");
-    }
-    if (passing != WP_PASS_OWN_PART && !page->mine && !wp_page_has_home(page)) {
-        return WP_REFUSE(request, WP_E_INVALID, "on this page, only its sender can do that");
     }
     return WP_OK;
 }
@@ -143,20 +139,16 @@ enum wp_text_route wp_text_route_choose(
 {
     struct wp_row row;
     Wp__HomeMessage *page;
+    if (json_object_get(send, "forward_to")) {
+        return WP_TEXT_BY_ACT;
+    }
     if (message->page_key == 0 || wp_message_get(core, page_key, &row, &page) != WP_OK ||
         !wp_page_has_home(page)) {
         return WP_TEXT_BY_LETTERS;
     }
-    const Wp__Thread *thread = message->thread;
-    bool is_forward = json_object_get(send, "forward_to") != NULL;
-    if (thread->n_newcomers != (size_t)is_forward) {
-        wp_page_untrack(core, page_key, page);
-        wp_message_change_quietly(core, &row, page);
-        return WP_TEXT_BY_LETTERS;
-    }
     bool is_named =
         !json_object_get(send, "page") || json_object_get(send, "ttl") || wp_json_true(send, "plain");
-    if (!is_forward && (is_named || needs_letter(page, message))) {
+    if (is_named || needs_letter(page, message)) {
         return WP_TEXT_BY_ACT_AS_WELL;
     }
     return WP_TEXT_BY_ACT;

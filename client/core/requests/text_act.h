@@ -22,8 +22,7 @@ enum wp_text_route {
     WP_TEXT_BY_ACT_AS_WELL, /* The request has named its recipients, or these get no links. */
 };
 
-/* Decides how the new message on the page `page_key` travels. A page goes on without its home if no act can
- * express the request. */
+/* Decides how the new message on the page `page_key` travels. */
 enum wp_text_route wp_text_route_choose(
     struct wp_core *core, const json_t *send, int64_t page_key, const Wp__HomeMessage *message);
 /* Queues the act that carries the stored message `key`. */

@@ -6,7 +6,8 @@
  *   1. One RPC is open for each page, and a page's acts leave in the order of their queue.
  *   2. An act leaves after the cluster has answered for its page.
  *   3. HomeAct.was_offered is committed before the RPC leaves. The home recognises a repeat by the act's ID.
- *   4. Whatever the home cannot decide goes on without it (pages/home.h), so no act is dropped. */
+ *   4. No act that somebody waits for is dropped in silence. What the home cannot take is refused aloud
+ *      (status/refusal.h). */
 #include "client/core/sending/act_pump.h"
 
 #include <stdio.h>
@@ -22,6 +23,8 @@
 #include "client/core/outbox/outbox.h"
 #include "client/core/pages/home.h"
 #include "client/core/pages/page_people.h"
+#include "client/core/pages/wanted.h"
+#include "client/core/people/names.h"
 #include "client/core/sending/act_text.h"
 #include "client/core/sending/enclosures.h"
 #include "client/core/sending/held_parts.h"
@@ -34,6 +37,12 @@
 
 #define TEXT_WAIT_MS 3000U /* For a text that the list names, and that is still in this user's mailbox. */
 #define NAME_SIZE 24U
+#define LISTING_LAG_MS                                                                                       \
+    600000U              /* For so long after a page has arrived, its home may not list the reader yet. */
+#define LISTING_TRIES 7U /* They take about 30 seconds. */
+
+static const char untracked[] = "the page is no longer tracked";
+static const char withdrawn[] = "the page was withdrawn or corrected";
 
 /* The first act of a page. `link.message` is NULL unless it carries a text. */
 struct attempt {
@@ -58,20 +67,13 @@ static void page_save(struct wp_core *core, struct attempt *attempt)
 static void act_end(struct wp_core *core, struct attempt *attempt)
 {
     struct wp_link_text *link = &attempt->link;
-    *link->entry = (struct wp_queued_link){.key = link->page_row.key, .page = link->page_row.key};
+    *link->entry = (struct wp_acting_page){.key = link->page_row.key};
     link->entry = NULL;
     wp_act_queue_remove(core, link->page_row.key, link->page, attempt->queued);
     wp_link_wake_at(core, core->now_ms);
 }
 
-static void home_leave(struct wp_core *core, struct attempt *attempt)
-{
-    wp_page_untrack(core, attempt->link.page_row.key, attempt->link.page);
-    wp_message_change_quietly(core, &attempt->link.page_row, attempt->link.page);
-    wp_link_wake_at(core, core->now_ms);
-}
-
-static bool attempt_load(struct wp_core *core, struct wp_queued_link *entry, struct attempt *ret_attempt)
+static bool attempt_load(struct wp_core *core, struct wp_acting_page *entry, struct attempt *ret_attempt)
 {
     *ret_attempt =
         (struct attempt){.link.entry = entry, .ask = WP__ACT_ASK__INIT, .page = WP__PAGE_ASK__INIT};
@@ -106,6 +108,125 @@ static void text_drop(struct wp_core *core, struct attempt *attempt)
     wp_message_change_quietly(core, &attempt->link.page_row, attempt->link.page);
 }
 
+/* Has the user look at the page, unless the act was of no weight. Another RPC carries an open STAT's answer.
+ */
+static bool refusal_note(struct attempt *attempt, const char *reason)
+{
+    Wp__HomeMessage *page = attempt->link.page;
+    Wp__Act *act = attempt->queued->act;
+    bool is_answer = act->kind == WP__ACT__KIND__TAKE || act->kind == WP__ACT__KIND__DECLINE;
+    if (!is_answer && act->kind != WP__ACT__KIND__DONE && act->kind != WP__ACT__KIND__FORWARD) {
+        return false;
+    }
+    if (is_answer && reason[0] && page->stat && act->basis == 0 &&
+        (page->stat->acknowledged_here || page->stat->declined_ms != 0)) {
+        return false;
+    }
+    page->overtaken_act = act;
+    page->refusal = wp_lend_text(reason);
+    page->awaits_look = true;
+    return true;
+}
+
+/* Returns whether the user has to hear that the act's text has not been sent. */
+static bool text_refuse(struct wp_core *core, struct attempt *attempt, const char *reason, bool can_continue)
+{
+    struct wp_link_text *link = &attempt->link;
+    if (!link->message) {
+        return false;
+    }
+    if (attempt->queued->has_letters || link->row.state != WP__HOME_STATE__HOME_WAITING) {
+        link->message->link->state = link->page->is_full ? WP_LINK(FULL) : WP_LINK(UNLISTED);
+        wp_message_change_quietly(core, &link->row, link->message);
+        return false;
+    }
+    bool is_forward = attempt->queued->act->kind == WP__ACT__KIND__FORWARD;
+    if (link->message->thread->is_automatic && !is_forward) {
+        wp_message_delete(core, link->row.key, link->message->chat);
+        return false;
+    }
+    wp_act_text_refuse(core, can_continue ? link->page : NULL, link->row.key, reason);
+    return true;
+}
+
+static void page_change(struct wp_core *core, struct attempt *attempt, bool is_loud)
+{
+    if (is_loud) {
+        wp_message_change(core, &attempt->link.page_row, attempt->link.page, wp_slice(NULL, 0));
+    } else {
+        wp_message_change_quietly(core, &attempt->link.page_row, attempt->link.page);
+    }
+}
+
+static void act_refuse(struct wp_core *core, struct attempt *attempt, const char *reason, bool can_continue)
+{
+    bool is_loud = text_refuse(core, attempt, reason, can_continue);
+    is_loud = refusal_note(attempt, reason) || is_loud;
+    act_end(core, attempt);
+    page_change(core, attempt, is_loud);
+}
+
+/* The page was withdrawn, or went to a system. Its people still get a text, which may say what was done. */
+static void act_bypass(struct wp_core *core, struct attempt *attempt)
+{
+    struct wp_link_text *link = &attempt->link;
+    if (attempt->queued->act->kind == WP__ACT__KIND__FORWARD) {
+        act_refuse(core, attempt, withdrawn, false);
+        return;
+    }
+    if (link->message) {
+        link->message->link = NULL;
+        wp_row_save(core, WP_TABLE_MESSAGES, &link->row, &link->message->base, wp_slice(NULL, 0));
+        wp_act_text_post(core, attempt->queued, link->page->time_ms);
+    }
+    act_end(core, attempt);
+    page_change(core, attempt, false);
+}
+
+/* The cluster may have released the text before it lost the page. */
+static void recall_end(struct wp_core *core, struct attempt *attempt, bool was_released, bool is_lost)
+{
+    struct wp_row row;
+    Wp__HomeMessage *text;
+    act_end(core, attempt);
+    page_save(core, attempt);
+    if (wp_message_get(core, attempt->queued->recalls, &row, &text) == WP_OK && text->link && text->recall) {
+        text->link->state = WP_LINK(RECALLED);
+        text->link->was_released = was_released || (is_lost && text->link->n_readers > 0);
+        text->recall->has_copies = text->recall->has_copies || text->link->was_released;
+        wp_message_change_quietly(core, &row, text);
+    }
+}
+
+/* Fetches the page's list again before the next try. */
+static void retry(struct wp_core *core, struct attempt *attempt)
+{
+    struct wp_link_text *link = &attempt->link;
+    link->entry->stale++;
+    if (link->page->list) {
+        link->page->list->is_outdated = true;
+        page_save(core, attempt);
+    }
+    wp_link_postpone(core, link->entry);
+    wp_link_wake_at(core, MAX(link->entry->later_ms, core->now_ms));
+}
+
+/* The cluster does not know the page, or not this user as one of its people. A reader's act can overtake the
+ * report that lists them. */
+static void unknown_handle(struct wp_core *core, struct attempt *attempt)
+{
+    struct wp_link_text *link = &attempt->link;
+    if (attempt->queued->recalls) {
+        recall_end(core, attempt, false, true);
+    } else if (!link->page->mine && link->entry->stale < LISTING_TRIES &&
+               wp_time_distance_ms(core->now_ms, link->page->received_ms) < LISTING_LAG_MS) {
+        retry(core, attempt);
+    } else {
+        wp_page_untrack(core, link->page_row.key, link->page);
+        act_refuse(core, attempt, untracked, true);
+    }
+}
+
 /* Finds the address and the ID under which the home has the page. Returns false while the act should wait. */
 static bool page_locate(struct wp_core *core, struct attempt *attempt)
 {
@@ -128,7 +249,7 @@ static bool page_locate(struct wp_core *core, struct attempt *attempt)
         return false;
     }
     if (wp_page_is_unlisted(page)) {
-        home_leave(core, attempt);
+        unknown_handle(core, attempt);
         return false;
     }
     attempt->page.id = page->list->id;
@@ -187,6 +308,26 @@ static bool asks_for_keys(const struct wp_core *core)
     return false;
 }
 
+/* Whether somebody without a key can be brought in. A person who has signed out can, and gets the texts
+ * later. Returns false while the act should wait, or once it is refused. */
+static bool reader_check(struct wp_core *core, struct attempt *attempt, const char *reader)
+{
+    Wp__HomeContact *contact;
+    bool is_known = wp_contact_load(core, reader, &contact) == WP_OK;
+    if (attempt->queued->act->kind != WP__ACT__KIND__FORWARD || (is_known && contact->person)) {
+        return true;
+    }
+    if (!is_known || contact->listed_ms < attempt->link.entry->tried_ms) {
+        (void)wp_question_devices(core, reader, NULL);
+        return false;
+    }
+    char reason[160];
+    (void)snprintf(
+        reason, sizeof reason, "%s has no device that can take a page", wp_display_name(core, reader));
+    act_refuse(core, attempt, wp_text_copy(core, reason), false);
+    return false;
+}
+
 static bool enclose(struct wp_core *core, struct attempt *attempt, const char *newcomer)
 {
     struct wp_link_text *link = &attempt->link;
@@ -195,15 +336,15 @@ static bool enclose(struct wp_core *core, struct attempt *attempt, const char *n
         wp_link_wake_at(core, until_ms);
         return false;
     }
-    if (!wp_held_parts_reach(core, newcomer) && asks_for_keys(core)) {
-        return false; /* A weak signal must not cost the page its home. */
+    if (!wp_held_parts_reach(core, newcomer) &&
+        (asks_for_keys(core) || !reader_check(core, attempt, newcomer))) {
+        return false;
     }
     attempt->ask.newcomer = wp_lend_text(newcomer);
     if (wp_enclosures_make(core, link, attempt->queued, &attempt->ask)) {
         return true;
     }
-    /* The newcomer has no device with a key yet. A letter waits for one, or is refused. */
-    home_leave(core, attempt);
+    act_refuse(core, attempt, "this device cannot pass the page on", true);
     return false;
 }
 
@@ -289,8 +430,16 @@ static void rpc_open(struct wp_core *core, struct attempt *attempt)
     char name[NAME_SIZE];
     name_format(link->page_row.key, name);
     attempt->ask.page = &attempt->page;
-    attempt->ask.act = act_sign(core, attempt);
-    if (!attempt->ask.act || wp_question_ask(core, "act", name, NULL, &attempt->ask.base) != WP_OK) {
+    if (attempt->queued->recalls) {
+        Wp__LinkAsk ask = WP__LINK_ASK__INIT;
+        ask.page = &attempt->page;
+        ask.id = attempt->queued->act->id;
+        ask.recalled = true;
+        if (wp_question_ask(core, "link", name, NULL, &ask.base) != WP_OK) {
+            return;
+        }
+    } else if (!(attempt->ask.act = act_sign(core, attempt)) ||
+               wp_question_ask(core, "act", name, NULL, &attempt->ask.base) != WP_OK) {
         return;
     }
     attempt->queued->was_offered = true;
@@ -302,7 +451,7 @@ static void rpc_open(struct wp_core *core, struct attempt *attempt)
 }
 
 /* Sends the page's first act, asks for what it needs, or ends it. */
-static void entry_try(struct wp_core *core, struct wp_queued_link *entry)
+static void entry_try(struct wp_core *core, struct wp_acting_page *entry)
 {
     struct attempt attempt;
     wp_arena_reset(&core->arena);
@@ -311,18 +460,22 @@ static void entry_try(struct wp_core *core, struct wp_queued_link *entry)
     }
     struct wp_link_text *link = &attempt.link;
     const Wp__Act *act = attempt.queued->act;
-    if (act->kind == WP__ACT__KIND__LEAVE) {
-        attempt.page.sender = act->page->sender;
-        attempt.page.id = act->page->id;
-        attempt.page.address = link->page->home_address;
-        rpc_open(core, &attempt);
-        return;
-    }
-    if (!wp_page_awaits_home(link->page) || wp_link_page_is_queued(core, link)) {
+    /* Only the home knows whether a forward came before the page's withdrawal. */
+    bool is_for_home = wp_page_has_home(link->page) || attempt.queued->recalls ||
+                       (act->kind == WP__ACT__KIND__FORWARD && attempt.queued->was_offered);
+    if (wp_link_page_is_queued(core, link)) {
         return;
     }
     if (attempt.queued->text != 0 && !link->message) {
         text_drop(core, &attempt);
+        return;
+    }
+    if (act->kind == WP__ACT__KIND__LEAVE || (wp_page_is_untracked(link->page) && !attempt.queued->recalls)) {
+        act_refuse(core, &attempt, untracked, true); /* Only release 0.6.0 has queued a LEAVE. */
+        return;
+    }
+    if (!is_for_home) {
+        act_bypass(core, &attempt);
         return;
     }
     if (entry->tried_ms == 0) {
@@ -343,13 +496,14 @@ void wp_acts_pump(struct wp_core *core)
 {
     struct wp_acts *acts = &core->acts;
     for (uint32_t i = 0; i < acts->count && core->up && !core->failed;) {
-        struct wp_queued_link *entry = &acts->pages[i];
+        struct wp_acting_page *entry = &acts->pages[i];
         const uint32_t count = acts->count;
         char name[NAME_SIZE];
         name_format(entry->key, name);
         if (entry->later_ms > core->now_ms) {
             wp_link_wake_at(core, entry->later_ms);
-        } else if (!wp_question_open(core, "act", name) && wp_questions_count(core) < WP_QUESTIONS_MAX / 2) {
+        } else if (!wp_question_open(core, "act", name) && !wp_question_open(core, "link", name) &&
+                   wp_questions_count(core) < WP_QUESTIONS_MAX / 2) {
             entry_try(core, entry);
         }
         i += acts->count >= count; /* Otherwise the next entry has taken its place. */
@@ -372,27 +526,56 @@ static void reply_take(struct wp_core *core, struct attempt *attempt, const Wp__
     Wp__HomeAct *queued = attempt->queued;
     bool is_void = reply->verdict != WP__ACT_REPLY__VERDICT__APPLIED, alerts = false;
     if (is_void && queued->act->kind == WP__ACT__KIND__FORWARD) {
-        bool is_withdrawn = reply->verdict == WP__ACT_REPLY__VERDICT__WITHDRAWN;
-        wp_act_text_refuse(
-            core, queued, is_withdrawn ? "the page was withdrawn or corrected" : "the page has changed");
+        text_refuse(core, attempt, "the page has changed", false);
     } else if (queued->text != 0) {
         wp_act_text_accept(core, queued, reply);
     }
-    if (is_void && queued->act->kind != WP__ACT__KIND__THANK && queued->act->kind != WP__ACT__KIND__HIDE) {
-        link->page->overtaken_act = queued->act;
-    }
+    bool is_loud = is_void && refusal_note(attempt, "");
     act_end(core, attempt);
     if (reply->status) {
         wp_home_status_merge(core, link->page_row.key, link->page, reply->status, &alerts);
     }
-    if (alerts || link->page->overtaken_act == queued->act) {
-        wp_message_change(core, &link->page_row, link->page, wp_slice(NULL, 0));
-    } else {
-        wp_message_change_quietly(core, &link->page_row, link->page);
-    }
+    page_change(core, attempt, alerts || is_loud);
     if (!(is_void && queued->act->kind == WP__ACT__KIND__FORWARD) &&
         status_has(reply->status, queued->newcomer)) {
         wp_enclosures_record(core, queued);
+    }
+}
+
+/* A Take, Can't or Thanks goes on without its text. A Done does not, because its text may be the order. */
+static void full_handle(struct wp_core *core, struct attempt *attempt)
+{
+    static const char full[] = "the page is full";
+    Wp__Act__Kind kind = attempt->queued->act->kind;
+    attempt->link.page->is_full = true;
+    if (!attempt->link.message || kind == WP__ACT__KIND__WRITE || kind == WP__ACT__KIND__FORWARD ||
+        (kind == WP__ACT__KIND__DONE && !attempt->queued->has_letters)) {
+        act_refuse(core, attempt, full, true);
+        return;
+    }
+    bool is_loud = text_refuse(core, attempt, full, true);
+    text_drop(core, attempt);
+    page_change(core, attempt, is_loud);
+}
+
+static void verdict_take(struct wp_core *core, struct attempt *attempt, const Wp__ActReply *reply)
+{
+    struct wp_link_text *link = &attempt->link;
+    bool alerts;
+    if (reply->verdict <= WP__ACT_REPLY__VERDICT__OVERTAKEN) {
+        reply_take(core, attempt, reply);
+        return;
+    }
+    if (reply->status) {
+        wp_home_status_merge(core, link->page_row.key, link->page, reply->status, &alerts);
+    }
+    if (reply->verdict == WP__ACT_REPLY__VERDICT__WITHDRAWN) {
+        act_bypass(core, attempt);
+    } else if (reply->verdict == WP__ACT_REPLY__VERDICT__FULL) {
+        full_handle(core, attempt);
+    } else {
+        wp_page_untrack(core, link->page_row.key, link->page);
+        act_refuse(core, attempt, untracked, true);
     }
 }
 
@@ -400,48 +583,40 @@ static void answer_take(
     struct wp_core *core, struct attempt *attempt, const struct wp_connection_event *event)
 {
     struct wp_link_text *link = &attempt->link;
-    const Wp__Act *act = attempt->queued->act;
+    const Wp__ActReply *reply;
     if (wp_link_refusal_is_temporary(event)) {
         link->entry->tries = MAX(link->entry->tries, 1);
         wp_link_postpone(core, link->entry);
-        return;
-    }
-    if (act->kind == WP__ACT__KIND__LEAVE) {
-        act_end(core, attempt);
-        page_save(core, attempt);
-        return;
-    }
-    if (event->error == WP_E_STALE_DEVICES && link->entry->stale < WP_LINK_STALE_MAX && link->page->list) {
-        link->entry->stale++;
-        link->page->list->is_outdated = true;
-        page_save(core, attempt);
-        wp_link_postpone(core, link->entry);
-        return;
-    }
-    const Wp__ActReply *reply = NULL;
-    if (!event->error) {
-        reply = wp_decoded(core, &wp__act_reply__descriptor, event->answer.payload);
-    } else if (event->error != WP_E_NOT_FOUND) {
+    } else if (event->error == WP_E_NOT_FOUND) {
+        unknown_handle(core, attempt);
+    } else if (attempt->queued->recalls) {
+        const Wp__LinkState *state = wp_decoded(core, &wp__link_state__descriptor, event->answer.payload);
+        recall_end(core, attempt, event->error || !state || state->was_released, false);
+    } else if (event->error == WP_E_STALE_DEVICES && link->entry->stale < WP_LINK_STALE_MAX) {
+        retry(core, attempt);
+    } else if (!event->error &&
+               (reply = wp_decoded(core, &wp__act_reply__descriptor, event->answer.payload))) {
+        verdict_take(core, attempt, reply);
+    } else {
         wp_log(WP_LOG_WARN, "act_refused", "reason=%s", wp_error_slug(event->error));
+        act_refuse(core, attempt, "the service has refused it", true);
     }
-    bool is_withdrawn = reply && reply->verdict == WP__ACT_REPLY__VERDICT__WITHDRAWN;
-    if (reply && (reply->verdict <= WP__ACT_REPLY__VERDICT__OVERTAKEN ||
-                     (is_withdrawn && act->kind == WP__ACT__KIND__FORWARD))) {
-        reply_take(core, attempt, reply);
-        return;
-    }
-    bool alerts;
-    if (reply && reply->status) {
-        wp_home_status_merge(core, link->page_row.key, link->page, reply->status, &alerts);
-    }
-    home_leave(core, attempt);
+}
+
+static bool is_for_act(const struct wp_question *question)
+{
+    return strcmp(question->method, "act") == 0 || strcmp(question->method, "link") == 0;
 }
 
 /* The ID of the act that the RPC carried; empty if it cannot be read. */
 static struct wp_slice asked_id(struct wp_core *core, const struct wp_question *question)
 {
-    const Wp__ActAsk *ask =
-        wp_decoded(core, &wp__act_ask__descriptor, wp_slice(question->payload, question->payload_size));
+    const struct wp_slice payload = wp_slice(question->payload, question->payload_size);
+    if (strcmp(question->method, "link") == 0) {
+        const Wp__LinkAsk *recall = wp_decoded(core, &wp__link_ask__descriptor, payload);
+        return recall ? wp_binary_slice(recall->id) : wp_slice(NULL, 0);
+    }
+    const Wp__ActAsk *ask = wp_decoded(core, &wp__act_ask__descriptor, payload);
     const Wp__Act *act = NULL;
     if (ask) {
         act = wp_decoded(core, &wp__act__descriptor, wp_binary_slice(ask->act->act->body));
@@ -455,7 +630,16 @@ static struct wp_slice asked_id(struct wp_core *core, const struct wp_question *
 bool wp_acts_answer(
     struct wp_core *core, struct wp_question *question, const struct wp_connection_event *event)
 {
-    if (strcmp(question->method, "act") != 0) {
+    if (strcmp(question->method, "page") == 0) {
+        if (wp_link_refusal_is_temporary(event) || event->error == WP_E_FULL) {
+            question->asked_ms = core->now_ms;
+        } else {
+            wp_page_people_answer(core, question, event);
+            wp_wanted_list_arrived(core);
+        }
+        return true;
+    }
+    if (!is_for_act(question)) {
         return false;
     }
     int64_t key = strtoll(question->name, NULL, 10);
@@ -479,12 +663,12 @@ void wp_acts_down(struct wp_core *core)
 {
     for (unsigned i = 0; i < WP_QUESTIONS_MAX;
         i++) { /* A photo would be repeated ahead of everything else. */
-        if (core->questions[i].number != 0 && strcmp(core->questions[i].method, "act") == 0) {
+        if (core->questions[i].number != 0 && is_for_act(&core->questions[i])) {
             wp_question_close(core, &core->questions[i]);
         }
     }
     for (uint32_t i = 0; i < core->acts.count; i++) {
-        struct wp_queued_link *entry = &core->acts.pages[i];
+        struct wp_acting_page *entry = &core->acts.pages[i];
         entry->tried_ms = entry->since_ms = entry->later_ms = 0;
     }
 }

@@ -50,7 +50,7 @@ void wp_act_text_post(struct wp_core *core, Wp__HomeAct *queued, uint64_t paged_
         outsiders_send(core, queued, paged_ms);
     }
     if (error == WP_E_FULL) {
-        wp_act_text_refuse(core, queued, "too many messages are queued");
+        wp_act_text_refuse(core, NULL, queued->text, "too many messages are queued");
     }
 }
 
@@ -137,13 +137,17 @@ void wp_act_text_accept(struct wp_core *core, const Wp__HomeAct *queued, const W
     wp_message_change(core, &row, message, wp_slice(NULL, 0));
 }
 
-void wp_act_text_refuse(struct wp_core *core, const Wp__HomeAct *queued, const char *reason)
+void wp_act_text_refuse(struct wp_core *core, Wp__HomeMessage *page, int64_t key, const char *reason)
 {
     struct wp_row row;
     Wp__HomeMessage *message;
     size_t room = 0;
-    if (wp_message_get(core, queued->text, &row, &message) != WP_OK || message->recall) {
+    if (wp_message_get(core, key, &row, &message) != WP_OK || message->recall) {
         return;
+    }
+    if (page) {
+        message->can_continue = true;
+        page->refused_texts++;
     }
     for (size_t i = 0; i < message->thread->n_people; i++) {
         Wp__HomePerson *person = wp_message_person(core, message, message->thread->people[i], &room);
@@ -157,4 +161,35 @@ void wp_act_text_refuse(struct wp_core *core, const Wp__HomeAct *queued, const c
     message->reason = wp_lend_text(reason);
     message->link = NULL;
     wp_message_change(core, &row, message, wp_slice(NULL, 0));
+}
+
+void wp_refused_text_end(struct wp_core *core, Wp__HomeMessage *text)
+{
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    if (text->can_continue && wp_message_get(core, text->page_key, &row, &page) == WP_OK) {
+        page->refused_texts -= page->refused_texts > 0;
+        wp_message_change_quietly(core, &row, page);
+    }
+    text->can_continue = false;
+}
+
+void wp_link_read_note(struct wp_core *core, struct wp_slice id, const char *person)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    char alias[WP_NAME_SIZE_MAX + 1];
+    const struct wp_arena outer = wp_scope_begin(core);
+    if (wp_message_find(core, core->identity.user, id, &row, &message, alias) == WP_OK && message->link) {
+        Wp__HomeLink *link = message->link;
+        bool may_have = wp_names_have(link->readers, link->n_readers, person);
+        for (size_t i = 0; i < message->n_copies; i++) {
+            may_have = may_have || strcmp(message->copies[i]->person, person) == 0;
+        }
+        if (may_have && !wp_message_had(message, person) &&
+            wp_names_add(core, &link->read_by, &link->n_read_by, person)) {
+            wp_message_change_quietly(core, &row, message);
+        }
+    }
+    wp_scope_end(core, outer);
 }

@@ -107,9 +107,6 @@ static Wp__Enclosure *enclosure_make(struct wp_core *core, const struct wp_link_
     }
     enclosure.sealed =
         wp_letter_seal_held(core, link->page->home_address, enclosure.id, &letter, people, &count);
-    if (!enclosure.sealed) {
-        return NULL;
-    }
     return wp_arena_copy(core, &enclosure, sizeof enclosure, 0);
 }
 
@@ -145,11 +142,14 @@ static bool message_enclose(struct wp_core *core, const struct wp_link_text *lin
         return false;
     }
     Wp__Enclosure *enclosure = enclosure_make(core, link, queued, key, wp_message_written_ms(message));
-    if (!enclosure) {
+    if (!enclosure || (!enclosure->sealed && key != link->page_row.key)) {
         return false;
     }
     *room -= size;
     ask->enclosures[ask->n_enclosures++] = enclosure;
+    if (!enclosure->sealed) {
+        return true; /* The newcomer has no key yet, so the cluster will ask for the texts. */
+    }
     if (strcmp(message->from, queued->newcomer) != 0) {
         key_note(core, queued, key);
     }

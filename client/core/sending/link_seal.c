@@ -23,7 +23,7 @@ void wp_link_wake_at(struct wp_core *core, uint64_t due_ms)
     }
 }
 
-void wp_link_postpone(struct wp_core *core, struct wp_queued_link *entry)
+void wp_link_postpone(struct wp_core *core, struct wp_acting_page *entry)
 {
     if (entry->tries > 0) {
         entry->later_ms =

@@ -1,5 +1,4 @@
-/* Encrypts a message on a page's screen for everybody who has the page or may get it. The pumps of acts and
- * of links share this, and how they wait and retry. */
+/* Encrypts a message on a page's screen for everybody who has the page or may get it. */
 #ifndef WP_CORE_LINK_SEAL_H
 #define WP_CORE_LINK_SEAL_H
 
@@ -10,7 +9,7 @@
 
 /* A queued message with its page, which has a list. */
 struct wp_link_text {
-    struct wp_queued_link *entry;
+    struct wp_acting_page *entry;
     struct wp_row row, page_row;
     Wp__HomeMessage *message, *page;
 };
@@ -23,7 +22,7 @@ struct wp_link_names {
 /* Has the core take a turn by then. */
 void wp_link_wake_at(struct wp_core *core, uint64_t due_ms);
 /* Sets when the entry is tried again. The first retry does not wait. */
-void wp_link_postpone(struct wp_core *core, struct wp_queued_link *entry);
+void wp_link_postpone(struct wp_core *core, struct wp_acting_page *entry);
 bool wp_link_refusal_is_temporary(const struct wp_connection_event *event);
 /* Whether the cluster has yet to answer for the page, or for its replay after a restore. */
 bool wp_link_page_is_queued(const struct wp_core *core, const struct wp_link_text *link);

@@ -672,11 +672,6 @@ static bool photo_waits(struct wp_core *core, const struct wp_outgoing *entry)
     if (!entry->photo || entry->lane == WP__LANE__STAT) {
         return false;
     }
-    const struct wp_open_link *link = &core->links.open;
-    if (link->upload_ms && core->now_ms - link->upload_ms < PHOTO_TURN_MS &&
-        wp_question_get(core, link->question)) {
-        return true;
-    }
     for (size_t i = 0; i < core->outgoing_count; i++) {
         const struct wp_outgoing *other = &core->outgoing[i];
         if (other->photo && other->open && core->now_ms - other->published_ms < PHOTO_TURN_MS) {

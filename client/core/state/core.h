@@ -201,35 +201,19 @@ struct wp_role_change {
     uint64_t asked_ms;
 };
 
-/* A message in the link queue (link_queue.h). */
-struct wp_queued_link {
-    int64_t key, page;
-    bool is_recall;
-    bool has_photo;
-    bool is_awaited;      /* The message reads "Sending". */
-    uint8_t awaited_acts; /* Of a page in core->acts: how many of its acts somebody waits for. */
+/* A page with queued acts (act_queue.h), and how far its first act has come. */
+struct wp_acting_page {
+    int64_t key;
+    uint8_t awaited_acts; /* How many of its acts somebody waits for. */
     uint8_t tries;
-    uint8_t stale;               /* Refusals because the list had grown. */
-    uint64_t sent_ms;            /* When the message left the outbox; 0: it has not. */
+    uint8_t stale;               /* Refusals because the list had grown or was missing. */
     uint64_t tried_ms;           /* When it was first tried on this connection; 0: it has not been. */
     uint64_t since_ms, began_ms; /* As in wp_plan_walk; 0: it has not waited for its plan. */
     uint64_t later_ms;           /* Not before. */
 };
 
-struct wp_links {
-    struct wp_queued_link *queue;
-    uint32_t count, capacity;
-    struct wp_open_link {
-        uint64_t question; /* The last RPC `link`. The rest counts only while that is open. */
-        int64_t key;
-        bool is_recall;
-        uint64_t upload_ms; /* When it left, if it carries a photo; otherwise 0. */
-    } open;
-};
-
-/* The pages that have queued acts (act_queue.h). Each entry's key is its page's. */
 struct wp_acts {
-    struct wp_queued_link *pages;
+    struct wp_acting_page *pages;
     uint32_t count, capacity;
 };
 
@@ -297,7 +281,6 @@ struct wp_core {
     struct wp_groups groups;
     uint32_t teams_revision; /* Grows when the stored list of this user's teams changes. */
     struct wp_role_change role_change;
-    struct wp_links links;
     struct wp_acts acts;
     struct wp_replay replay;
     bool wanted_served;       /* No stored notice `wanted` needs a look now. */

@@ -12,14 +12,8 @@
 bool wp_page_has_home(const Wp__HomeMessage *page)
 {
     return wp_message_is_page(page) && !page->is_untracked && !page->recall && !wp_stat_of(page)->withdrawn &&
-           strcmp(page->from, WP_SERVICE_NAME) != 0 && !(page->mine && page->sealing == WP__SEALING__PLAIN);
-}
-
-bool wp_page_awaits_home(const Wp__HomeMessage *page)
-{
-    const Wp__HomeAct *first = page->acts[0];
-    return wp_page_has_home(page) || first->act->kind == WP__ACT__KIND__LEAVE ||
-           (!page->is_untracked && first->act->kind == WP__ACT__KIND__FORWARD && first->was_offered);
+           strcmp(page->from, WP_SERVICE_NAME) != 0 &&
+           !(page->mine && (page->sealing == WP__SEALING__PLAIN || page->error == WP_E_PLAIN));
 }
 
 bool wp_page_has_unsent_act(const Wp__HomeMessage *page)

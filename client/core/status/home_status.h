@@ -14,9 +14,6 @@ static inline bool wp_page_is_untracked(const Wp__HomeMessage *page)
 
 /* Whether this device sends acts for the page. */
 bool wp_page_has_home(const Wp__HomeMessage *page);
-/* Whether the page's first queued act is to go to its home. Only the home knows whether a forward came before
- * the page's withdrawal. */
-bool wp_page_awaits_home(const Wp__HomeMessage *page);
 /* Whether the user has done something with the page that its home has not confirmed. */
 bool wp_page_has_unsent_act(const Wp__HomeMessage *page);
 /* The queued act that carries the message `key`, or NULL. */

@@ -6,22 +6,6 @@
 #include "client/core/status/role_status.h"
 #include "client/core/status/thread_status.h"
 
-struct wp_queued_link *wp_link_find(const struct wp_core *core, int64_t key)
-{
-    for (uint32_t i = 0; i < core->links.count; i++) {
-        if (core->links.queue[i].key == key) {
-            return &core->links.queue[i];
-        }
-    }
-    return NULL;
-}
-
-bool wp_link_is_awaited(const struct wp_core *core, int64_t key)
-{
-    const struct wp_queued_link *entry = wp_link_find(core, key);
-    return entry && entry->is_awaited;
-}
-
 bool wp_acts_wait_for(const struct wp_core *core, int64_t key)
 {
     for (uint32_t i = 0; i < core->acts.count; i++) {
@@ -32,11 +16,8 @@ bool wp_acts_wait_for(const struct wp_core *core, int64_t key)
     return false;
 }
 
-bool wp_reply_is_awaited(const struct wp_core *core, int64_t key, const Wp__HomeMessage *message)
+bool wp_reply_is_awaited(const struct wp_core *core, const Wp__HomeMessage *message)
 {
-    if (wp_link_find(core, key)) {
-        return wp_link_is_awaited(core, key);
-    }
     return message->link && message->link->state == WP_LINK(QUEUED) &&
            wp_acts_wait_for(core, message->page_key);
 }
@@ -63,7 +44,7 @@ bool wp_page_lists(const Wp__HomeMessage *page, const char *person)
     return false;
 }
 
-void wp_link_json_add(struct wp_core *core, int64_t key, const Wp__HomeMessage *message, json_t *out)
+void wp_link_json_add(struct wp_core *core, const Wp__HomeMessage *message, json_t *out)
 {
     static const char *const states[] = {[WP_LINK(QUEUED)] = "queued",
         [WP_LINK(LINKED)] = "linked",
@@ -77,7 +58,7 @@ void wp_link_json_add(struct wp_core *core, int64_t key, const Wp__HomeMessage *
         return;
     }
     json_t *shown = json_pack("{s:s}", "state", states[link->state]);
-    if (wp_reply_is_awaited(core, key, message)) {
+    if (wp_reply_is_awaited(core, message)) {
         json_object_set_new(shown, "awaited", json_true());
     }
     if (link->n_read_by > 0) {

@@ -7,14 +7,10 @@
 
 #define WP_LINK(name) WP__HOME_LINK__STATE__##name
 
-/* The entry of message `key` in the link queue, or NULL. */
-struct wp_queued_link *wp_link_find(const struct wp_core *core, int64_t key);
 /* Whether the page `key` has queued acts. */
 bool wp_acts_wait_for(const struct wp_core *core, int64_t key);
-/* Whether message `key` still reads "Sending", because its link has no answer yet. */
-bool wp_link_is_awaited(const struct wp_core *core, int64_t key);
-/* The same for a reply, whose link may also be part of a queued act. */
-bool wp_reply_is_awaited(const struct wp_core *core, int64_t key, const Wp__HomeMessage *message);
+/* Whether a reply still reads "Sending", because its act has no answer yet. */
+bool wp_reply_is_awaited(const struct wp_core *core, const Wp__HomeMessage *message);
 /* Whether the cluster has refused the link, so that some of the page's people may lack the message. */
 bool wp_link_has_failed(const Wp__HomeMessage *message);
 /* Whether the cluster may have given a recalled message to people who do not reply to the recall. */
@@ -41,7 +37,7 @@ static inline bool wp_page_is_unlisted(const Wp__HomeMessage *page)
 bool wp_page_lists(const Wp__HomeMessage *page, const char *person);
 
 /* Adds the member `link` to a message's JSON. */
-void wp_link_json_add(struct wp_core *core, int64_t key, const Wp__HomeMessage *message, json_t *out);
+void wp_link_json_add(struct wp_core *core, const Wp__HomeMessage *message, json_t *out);
 /* The note for the status of this user's message, or NULL. */
 json_t *wp_link_note(struct wp_core *core, const Wp__HomeMessage *message);
 

@@ -11,6 +11,7 @@
 #include "client/core/status/home_status.h"
 #include "client/core/status/link_status.h"
 #include "client/core/status/proof.h"
+#include "client/core/status/refusal.h"
 #include "client/core/status/role_status.h"
 #include "client/core/status/signed_out.h"
 #include "client/core/status/stat_status.h"
@@ -78,13 +79,13 @@ static enum wp_status_code delivery_of(
     const Wp__HomePerson *reader = new_reader_of(message);
     if (reader) { /* The others only learn of a forward, and need not have it. */
         enum wp_status_code code = recipient_progress(reader);
-        if (code != WP_CODE_UNDELIVERED && wp_reply_is_awaited(core, row->key, message)) {
+        if (code != WP_CODE_UNDELIVERED && wp_reply_is_awaited(core, message)) {
             return WP_CODE_SENDING;
         }
         return code;
     }
     if (wp_reply_is_to_system(message)) {
-        if (wp_reply_is_awaited(core, row->key, message)) {
+        if (wp_reply_is_awaited(core, message)) {
             return WP_CODE_SENDING;
         }
         return WP_CODE_SENT;
@@ -109,7 +110,7 @@ static enum wp_status_code delivery_of(
         (code == WP_CODE_SENT && message->n_people > 0 && counts[WP_CODE_UNDELIVERED] == message->n_people)) {
         return WP_CODE_UNDELIVERED;
     }
-    if (code != WP_CODE_UNDELIVERED && wp_reply_is_awaited(core, row->key, message)) {
+    if (code != WP_CODE_UNDELIVERED && wp_reply_is_awaited(core, message)) {
         return WP_CODE_SENDING;
     }
     return code == WP_CODE_SENT && *ret_reached > 0 ? WP_CODE_DELIVERED : code;
@@ -134,6 +135,7 @@ void wp_work_get(const struct wp_core *core, const struct wp_row *row, const Wp_
     if (page->is_from_former_group && wp_page_has_home(page)) {
         former_member_limit(page, &work);
     }
+    work.is_open = work.is_open || wp_refusal_needs_user(page);
     *ret_work = work;
 }
 

@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "tests/sim/phones/oracles.h"
 #include "tests/sim/phones/transcript.h"
+#include "tests/sim/phones/views.h"
 #include "tests/sim/world.h"
 
 #define RING_US 500000U /* Equal pushes within this time are heard as one. */
@@ -20,6 +21,9 @@ static void sound_note(const struct sim_phone *phone, const json_t *event)
     const json_t *message = json_object_get(event, "message");
     if (wp_json_is(event, "event", "remind")) {
         sim_transcript_ring("%s's open app reminds of a STAT", phone->name);
+    }
+    if (sim_work_is(message, "refused") && !wp_json_true(event, "quiet")) {
+        sim_transcript_ring("%s's open app announces a refusal", phone->name);
     }
     if (!wp_json_is(message, "state", "new") || wp_json_true(event, "quiet") ||
         wp_json_true(event, "muted")) {
