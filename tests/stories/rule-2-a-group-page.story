@@ -1,20 +1,18 @@
-# A group's urgent page has a status too. Everybody sees who has taken it, and an Urgent text has its deadline.
-staff ana joy kim
-ana starts the group Ward7 with joy, kim
+# A group's urgent page has a status too. The sender sees who has taken it, and an Urgent text has its deadline.
+staff ana joy
+ana starts the group Ward7 with joy
   | joy's phone rings: "New message"
-  | kim's phone rings: "New message"
 
 13:00 ana pages Ward7 urgent "Bed 2 is on the floor" as lift
   | joy's phone rings: "Urgent message"
-  | kim's phone rings: "Urgent message"
 joy takes lift
 13:01 ana writes on lift urgent "He is bleeding"
   | joy's phone rings: "Urgent message"
-kim opens lift
-  | kim: [lift] urgent from ana for Ward7: "Bed 2 is on the floor" | Taken by Joy
-  | kim:   from ana: "He is bleeding"
-  | kim:   buttons: take forward
+joy looks
+  | joy: [lift] urgent from ana for Ward7: "Bed 2 is on the floor" | Taken by you | 1 unread
+  | joy:   urgent from ana: "He is bleeding"
+  | joy: chat Ward7, last from wardpost: "Ana started the group with you." | 1 unread
   | ana's phone rings: "Urgent message not answered"
 13:12 ana looks
   | ana: [lift] urgent to Ward7: "Bed 2 is on the floor" | Taken by Joy (Not seen by Joy: call) | banner: call
-  | ana:   urgent from you: "He is bleeding" | Sent
+  | ana:   urgent from you: "He is bleeding" | Delivered

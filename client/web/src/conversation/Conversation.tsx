@@ -135,9 +135,7 @@ export function Conversation({ peer, chat, row, at, peers, teams, pages, open, s
           slot={peer.chat}
           destination={destinationOf(peer.chat, choice, lane)}
           audience={audienceOf(peer, lane, choice)}
-          placeholder={
-            (role ?? asks) ? "Bed, patient, need" : isTeam(peer.chat) && !peer.group ? "To the team only" : "Message"
-          }
+          placeholder={(role ?? asks) ? "Bed, patient, need" : isTeam(peer.chat) && !peer.group ? "To the team only" : "Message"}
           focused={writes}
           quickReplies={
             !role &&
@@ -161,9 +159,7 @@ export function Conversation({ peer, chat, row, at, peers, teams, pages, open, s
             </div>
           )}
           {!role && !asks && lane === "routine" && last?.work?.open && <p class="hint">This is chat. To reply about a page, open it.</p>}
-          {(role ?? asks) && messages?.some(({ work }) => work?.open) && (
-            <p class="hint">To follow up on a page above, open it instead.</p>
-          )}
+          {(role ?? asks) && messages?.some(({ work }) => work?.open) && <p class="hint">To follow up on a page above, open it instead.</p>}
           {(lane === "stat" || role) && (
             <MayReach chat={peer.chat} shown={lane === "stat"} holder={typeof role === "object" ? role.holder?.person : undefined} />
           )}
