@@ -1,6 +1,6 @@
 """Photos through a real cluster with its default limits, and in the terminal."""
 from conftest import wait_until
-from enrolled import found_in
+from enrolled import await_plan, found_in
 from persons import Person
 from photos import CANARY, JPEG, PHOTO
 
@@ -26,3 +26,28 @@ def test_a_photo_reaches_devices_and_teams_and_can_be_saved(playground, people, 
     assert saved.stat().st_mode & 0o077 == 0
     assert "already exists" in terminal.wardpost("photo", key, saved, check=74).stderr
     assert "no photo 99" in terminal.wardpost("photo", "99", tmp_path / "other.jpg", check=66).stderr
+
+
+def test_a_roles_new_holder_gets_every_photo_after_a_restart(playground, people):
+    maya, omar, priya = people("maya"), people("omar"), people("priya")
+    playground.ctl("role", "add", "cardio")
+    playground.ctl("role", "eligible", "cardio", "omar", "priya")
+    playground.ctl("role", "assign", "cardio", "omar", "--until", "2h")
+    await_plan(maya, "%cardio", "priya")
+    page = maya.send("%cardio", "Bed 9: ECG strips", lane="urgent", photo=PHOTO)["id"]
+    for _ in range(7):
+        maya.ask("send", page=page, text="", photo=PHOTO, manner="normal")
+
+    def has_all(doctor):
+        if not doctor.ask("search", text="ECG strips")["messages"]:
+            return False
+        shown = doctor.ask("page", id=page)
+        return sum("photo" in message for message in [shown["page"], *shown["replies"]]) == 8
+
+    wait_until(lambda: has_all(omar), 60, "the first holder's photos")
+    for agent in maya, omar:  # Only the cluster can pass the photos on.
+        agent.stop()
+    playground.restart("router-1")
+    playground.await_ready()
+    playground.ctl("role", "assign", "cardio", "priya", "--until", "2h")
+    wait_until(lambda: has_all(priya), 60, "the new holder's photos")
