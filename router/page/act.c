@@ -4,8 +4,8 @@
  *
  * 1. An act's text is a link (link.c). The status says for whom it rings, and the writer gets their receipts.
  * 2. Everything for a newcomer goes into one lane, and the note comes last.
- * 3. The home also records what an act means to the list and the escalation. Corrections, reports and traces
- *    rely on those steps, and so does a page that becomes homeless.
+ * 3. The home also records what an act means to the escalation. Replacements, reports and traces rely on
+ *    those steps.
  * 4. Only an answerer's Take or Done ends a STAT's escalation. An asker can only close the page. */
 #include "router/page/act.h"
 
@@ -21,6 +21,8 @@
 #include "router/page/decision.h"
 #include "router/page/forward.h"
 #include "router/page/home.h"
+#include "router/page/homeless.h"
+#include "router/page/inform.h"
 #include "router/page/link.h"
 #include "router/page/outcome.h"
 #include "router/page/people.h"
@@ -92,26 +94,6 @@ bool wp_page_act_fits(const struct wp_page *page, const struct wp_page_act *act)
 }
 
 /* Rule 3. */
-
-[[nodiscard]] static int follow_ups_note(struct wp_page_run *run, const struct wp_page_act *act)
-{
-    const struct wp_page *page = run->page;
-    const struct wp_listed *person = wp_page_list_find(&page->list, act->person);
-    for (uint32_t i = 0; person->name && i < page->list.link_count; i++) {
-        const struct wp_link *link = &page->list.links[i];
-        uint32_t index = wp_text_index(&page->status, link->tag);
-        bool is_opened = index < page->status.text_count && act->seen >> index & 1;
-        if (link->due_ms && is_opened && !(person->opened_links >> i & 1)) {
-            WP_TRY(wp_page_record(
-                run, (struct wp_step){WP_STEP_LINK_OPENED, .name = act->person, .link.tag = link->tag}));
-        }
-    }
-    if (act->manner != WP_MANNER_URGENT || !act->deadline_s || !wp_page_is_sender(page, act->person) ||
-        !wp_page_has_list(page)) {
-        return WP_OK;
-    }
-    return wp_page_record(run, (struct wp_step){WP_STEP_FOLLOW_UP, .start.deadline_s = act->deadline_s});
-}
 
 /* Whoever acts has opened the page. */
 [[nodiscard]] static int opening_note(struct wp_page_run *run, const char *person, bool in_turn)
@@ -318,7 +300,9 @@ int wp_page_on_act(struct wp_page_run *run, const struct wp_page_event *event)
     if (act->kind == WP_ACT_LEAVE) {
         return WP_OK;
     }
-    WP_TRY(follow_ups_note(run, act));
+    if (!page->head.rules->keeps_status) {
+        WP_TRY(wp_page_follow_ups_note(run, act));
+    }
     WP_TRY(opening_note(run, act->person, in_turn));
     WP_TRY(outcome_note(run, act, event->deed->device));
     if (page->head.climbs) {
@@ -352,15 +336,45 @@ int wp_page_on_act_step(struct wp_page_run *run, const struct wp_page_event *eve
     return wp_page_leave(run, event->step.name);
 }
 
+static uint64_t late_texts(const struct wp_page_status *status)
+{
+    uint64_t late = 0;
+    for (uint32_t i = 0; i < status->text_count; i++) {
+        late |= (uint64_t)status->texts[i].is_late << i;
+    }
+    return late;
+}
+
+/* The status warns the sender of these texts, but a sender who has no device cannot read that. */
+[[nodiscard]] static int late_texts_report(struct wp_page_run *run, uint64_t texts)
+{
+    const struct wp_page *page = run->page;
+    for (uint32_t i = 0; i < page->status.text_count; i++) {
+        const struct wp_page_text *text = &page->status.texts[i];
+        const char *name = wp_page_text_missed_by(page, i);
+        if (texts >> i & 1 && name && wp_page_is_sender(page, text->writer)) {
+            WP_TRY(wp_page_record_later(
+                run, (struct wp_step){WP_STEP_FOLLOW_UP_DUE, .name = name, .link.tag = text->tag}));
+            WP_TRY(wp_page_sender_check(run, name));
+        }
+    }
+    return wp_page_raise(run, (struct wp_page_event){.kind = WP_ON_TIME}); /* More may be due. */
+}
+
 int wp_page_decision_review(struct wp_page_run *run)
 {
     const struct wp_page *page = run->page;
+    uint64_t were_late = late_texts(&page->status);
     if (wp_page_is_decided(page) && wp_page_status_due_ms(&page->status) <= run->world->now_ms) {
         WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_ACT, .act.kind = WP_ACT_TIME}));
     }
     uint64_t end_ms = wp_page_follow_end_ms(page);
     if (end_ms && end_ms <= run->world->now_ms) {
-        return wp_page_record(run, (struct wp_step){.kind = WP_STEP_FOLLOW_ENDED});
+        WP_TRY(wp_page_record(run, (struct wp_step){.kind = WP_STEP_FOLLOW_ENDED}));
     }
-    return WP_OK;
+    uint64_t newly_late = late_texts(&page->status) & ~were_late;
+    if (newly_late == 0 || !page->head.rules->keeps_status) {
+        return WP_OK;
+    }
+    return late_texts_report(run, newly_late);
 }

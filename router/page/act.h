@@ -18,7 +18,7 @@ const char *wp_page_act_newcomer(
     const struct wp_page *page, const struct wp_page_world *world, const struct wp_page_act *act);
 /* Whether the list has room for what the act adds. */
 bool wp_page_act_fits(const struct wp_page *page, const struct wp_page_act *act);
-/* Records that the status's next deadline, or the end of the following, has come. It raises no event. */
+/* Records that the status's next deadline, or the end of the following, has come. */
 [[nodiscard]] int wp_page_decision_review(struct wp_page_run *run);
 
 #endif

@@ -18,6 +18,7 @@
 #include "base/try.h"
 #include "router/page/forward.h"
 #include "router/page/home.h"
+#include "router/page/homeless.h"
 #include "router/page/opening.h"
 #include "router/page/outcome.h"
 #include "router/page/wanted.h"
@@ -77,8 +78,7 @@ static struct wp_step answer_step(
 [[nodiscard]] static int excuse(struct wp_page_run *run, const char *person)
 {
     const struct wp_step step = {WP_STEP_LISTED, .name = person, .listed.reason = WP_LISTED_EXCUSED};
-    return wp_page_send(
-        run, run->page->head.address, (struct wp_page_event){WP_ON_STEP, .step = step}, false);
+    return wp_page_step_send(run, run->page->head.address, step);
 }
 
 /* The person's other devices are notified too, so that they stop ringing. */

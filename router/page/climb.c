@@ -12,7 +12,6 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "proto/page/query.h"
-#include "router/page/people.h"
 
 /* Whether the page is on its way to somebody of whom the home has yet to hear. */
 static bool is_in_transit(const struct wp_page *page)
@@ -34,7 +33,7 @@ int wp_page_climb_decline(struct wp_page_run *run, const char *person, bool is_l
             wp_page_record(run, (struct wp_step){WP_STEP_VACANT, .name = wp_page_chain_cover(&page->chain)}));
     }
     const struct wp_step declined = {WP_STEP_DECLINED, .name = person};
-    return wp_page_send(run, person, (struct wp_page_event){WP_ON_STEP, .step = declined}, false);
+    return wp_page_step_send(run, person, declined);
 }
 
 /* Somebody who hides the page is not rung again either, although their part stays open. */
@@ -47,20 +46,6 @@ int wp_page_climb_act_note(struct wp_page_run *run, const struct wp_page_act *ac
         return WP_OK;
     }
     return wp_page_climb_decline(run, act->person, !wp_side_is_open(status, WP_SIDE_ANSWERER));
-}
-
-bool wp_page_all_declined(const struct wp_page_run *run)
-{
-    const struct wp_page *page = run->page;
-    bool has_members = false;
-    for (uint32_t i = 0; i < page->list.count; i++) {
-        const struct wp_listed *listed = &page->list.people[i];
-        if (wp_page_is_listed(page, run->world, listed) && wp_page_awaits(page, run->world, listed)) {
-            return false;
-        }
-        has_members = has_members || listed->is_member;
-    }
-    return has_members || !page->addressing->has_members; /* A large team's members are not listed. */
 }
 
 /* The person is no longer rung, and is skipped in later rounds. */

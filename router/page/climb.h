@@ -6,8 +6,6 @@
 
 /* At the home: `person` has said Can't. With `is_last`, nobody else is asked, and the round ends. */
 [[nodiscard]] int wp_page_climb_decline(struct wp_page_run *run, const char *person, bool is_last);
-/* At the home: whether the list shows that everybody who was asked has said Can't. */
-bool wp_page_all_declined(const struct wp_page_run *run);
 
 /* At the home, after the act's other steps. It may raise an event, but only for Can't or Hide. */
 [[nodiscard]] int wp_page_climb_act_note(struct wp_page_run *run, const struct wp_page_act *act);

@@ -297,6 +297,85 @@ int wp_page_decision_replay(struct wp_page *page, const struct wp_step *step)
     }
 }
 
+bool wp_page_is_responsible(const struct wp_page *page, const char *person)
+{
+    if (!page->head.rules->keeps_status) {
+        return wp_page_list_find(&page->list, person)->is_responsible;
+    }
+    const struct wp_page_part *part = wp_part_find(&page->status, person);
+    return part && part->side == WP_SIDE_ANSWERER && part->state <= WP_PART_DONE &&
+           (part->has_taken || (part->turn > 0 && !wp_part_is_pending(part)));
+}
+
+bool wp_page_has_passed_on(const struct wp_page *page, const char *person)
+{
+    if (!page->head.rules->keeps_status) {
+        return wp_page_list_find(&page->list, person)->is_relieved;
+    }
+    const struct wp_page_part *part = wp_part_find(&page->status, person);
+    for (uint32_t i = 0; part && i < page->status.text_count; i++) {
+        const struct wp_page_text *text = &page->status.texts[i];
+        if (text->reader && !text->is_recalled && strcmp(text->writer, person) == 0) {
+            return part->relieved_by > 0 || part->side == WP_SIDE_ASKER;
+        }
+    }
+    return false;
+}
+
+bool wp_page_has_declined(const struct wp_page *page, const char *person)
+{
+    if (!page->head.rules->keeps_status) {
+        return wp_page_list_find(&page->list, person)->is_excused;
+    }
+    const struct wp_page_part *part = wp_part_find(&page->status, person);
+    return part && part->state == WP_PART_DECLINED;
+}
+
+bool wp_page_forward_is_taken(const struct wp_page *page, const struct wp_forward *forward)
+{
+    if (!page->head.rules->keeps_status) {
+        return forward->is_taken;
+    }
+    const struct wp_page_part *reader = wp_part_find(&page->status, forward->reader);
+    return reader && reader->side == WP_SIDE_ANSWERER && reader->has_taken;
+}
+
+bool wp_page_has_responsible(const struct wp_page *page)
+{
+    for (uint32_t i = 0; i < page->list.count; i++) {
+        const struct wp_listed *listed = &page->list.people[i];
+        if (listed->is_responsible ||
+            (page->head.rules->keeps_status && wp_page_is_responsible(page, listed->name))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool wp_page_step_undoes_take(const struct wp_page *page, const struct wp_step *step)
+{
+    if (step->kind != WP_STEP_FORWARD_ENDED || step->forward_end.reason != WP_FORWARD_UNDONE ||
+        !wp_page_is_decided(page) || !wp_page_list_find(&page->list, step->name)->has_taken) {
+        return false;
+    }
+    const struct wp_page_part *reader = wp_part_find(&page->status, step->name);
+    return reader && reader->state == WP_PART_RELIEVED && wp_part_find(&page->status, step->forwarder);
+}
+
+const char *wp_page_text_missed_by(const struct wp_page *page, uint32_t index)
+{
+    const struct wp_page_status *status = &page->status;
+    if (index == status->text_count || !wp_text_is_pending(&status->texts[index]) ||
+        wp_page_status_is_escalating(status)) {
+        return NULL;
+    }
+    const struct wp_page_part *awaited = wp_text_awaited(status, index);
+    if (!awaited) {
+        return page->head.address;
+    }
+    return awaited->name;
+}
+
 bool wp_page_is_attended(const struct wp_page *page)
 {
     if (!page->head.climbs || WP_BUG_IS(OPENING_STOPS_CLIMB)) {

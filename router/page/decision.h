@@ -1,8 +1,8 @@
 /* The status of a page at its home (proto/page/status.h), and the queries on it.
  *
- * A page is *decided* while its home applies the acts and publishes the status. Any other page is *homeless*:
- * its devices work out the status, and the list (list.h) has the deadlines. Only wp_page_decision_replay
- * changes the status, so loading the steps again gives the same status. */
+ * A page is *decided* while its home applies the acts and publishes the status. From feature level 7, only
+ * its recall ends that. Only wp_page_decision_replay changes the status, so loading the steps again gives the
+ * same status. */
 #ifndef WP_ROUTER_PAGE_DECISION_H
 #define WP_ROUTER_PAGE_DECISION_H
 
@@ -24,6 +24,26 @@ static inline bool wp_page_is_decided(const struct wp_page *page)
     return page->status.number > 0 && !page->status.is_homeless && page->state != WP_PAGE_RECALLED;
 }
 
+/* Whether the list has the deadlines, in place of a status (homeless.h). */
+static inline bool wp_page_is_homeless(const struct wp_page *page)
+{
+    return !page->head.rules->keeps_status && !wp_page_is_decided(page);
+}
+
+/* The next four ask the status from feature level 7, and the list below that level. */
+
+/* Whether the person has taken the page or has been asked again, and has not been relieved. */
+bool wp_page_is_responsible(const struct wp_page *page, const char *person);
+/* Whether the person has forwarded the page, and has been relieved by its reader. */
+bool wp_page_has_passed_on(const struct wp_page *page, const char *person);
+bool wp_page_has_declined(const struct wp_page *page, const char *person);
+bool wp_page_forward_is_taken(const struct wp_page *page, const struct wp_forward *forward);
+
+bool wp_page_has_responsible(const struct wp_page *page);
+/* Whether the step undoes a forward whose reader had taken the page, and is now left without a part. */
+bool wp_page_step_undoes_take(const struct wp_page *page, const struct wp_step *step);
+/* Whom the text with this index still waits for, or NULL if nobody need be told of that. */
+const char *wp_page_text_missed_by(const struct wp_page *page, uint32_t index);
 /* At the home: whether a page that awaits opening has been opened or, if it climbs, taken. */
 bool wp_page_is_attended(const struct wp_page *page);
 /* Whether the page is decided, and somebody has an open part that the home will see end. */

@@ -1,43 +1,31 @@
-/* A forward goes from device to device, but what follows must not depend on the forwarder's phone. For
- * example, Omar forwards a potassium result to Dee and goes home. The cluster wakes Dee, accepts her Take,
- * and sends her the laboratory's correction. If Dee does not answer, Omar and the sender are told.
+/* The status says whether a forward waits, but the reader's own shard has to ring and to accept an answer.
+ * For example, Omar forwards a potassium result to Dee and goes home. The home registers Dee with her shard,
+ * which sends her the laboratory's correction, and tells that shard when the status no longer waits for her.
  *
- * 1. Only somebody who has the page can forward it, and only that person can undo the forward.
- * 2. The reader hears of a cancel or replacement, and gets the later page (replacement.c). For a page without
- *    a list, that is all, and the page needs an alert key.
- * 3. The reader has no turn, so a forward never postpones an escalation.
- * 4. A forward is owed until the reader takes or declines it, or the STAT that was open ends. At the deadline
- *    it returns to the forwarder. If the forwarder has no device, the page's address is told.
- * 5. On a decided page, a forward is owed for as long as the status waits for it, and the status tells the
- *    forwarder. A forward that is no act makes the page homeless. */
+ * 1. The reader hears of a cancel or replacement, and gets the later page (replacement.c).
+ * 2. The reader has no turn, so a forward never postpones an escalation.
+ * 3. If a forward comes back to a forwarder who has no device, the page's address is told. */
 #include "router/page/forward.h"
 
-#include "base/assert.h"
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
 #include "router/page/arrival.h"
 #include "router/page/decision.h"
 #include "router/page/home.h"
+#include "router/page/homeless.h"
+#include "router/page/homeless_list.h"
 #include "router/page/inform.h"
-#include "router/page/link.h"
 #include "router/page/outcome.h"
-#include "router/page/people.h"
 
-[[nodiscard]] static int step_send(struct wp_page_run *run, const char *address, struct wp_step step)
+int wp_page_reader_register(struct wp_page_run *run, const char *reader, const char *forwarder, bool undone)
 {
-    return wp_page_send(run, address, (struct wp_page_event){WP_ON_STEP, .step = step}, false);
-}
-
-[[nodiscard]] static int reader_register(
-    struct wp_page_run *run, const char *reader, const char *forwarder, bool undone)
-{
-    return step_send(run, reader,
+    return wp_page_step_send(run, reader,
         (struct wp_step){
             WP_STEP_FORWARDED, .name = reader, .forwarder = forwarder, .forward.undone = undone});
 }
 
-static struct wp_step end_step(const char *reader, const char *forwarder, enum wp_forward_end reason)
+struct wp_step wp_forward_end_step(const char *reader, const char *forwarder, enum wp_forward_end reason)
 {
     return (struct wp_step){
         WP_STEP_FORWARD_ENDED, .name = reader, .forwarder = forwarder, .forward_end.reason = reason};
@@ -46,20 +34,6 @@ static struct wp_step end_step(const char *reader, const char *forwarder, enum w
 static bool is_here(const struct wp_page_run *run, const char *person)
 {
     return run->world->view->shard_of(run->world->context, person) == run->world->shard;
-}
-
-static uint32_t deadline_s(const struct wp_page_run *run)
-{
-    uint32_t seconds = 0;
-    if (wp_page_is_stat(run->page)) {
-        seconds = run->world->deadline_s;
-    } else if (run->page->head.lane == WP__LANE__URGENT) {
-        seconds = run->world->urgent_deadline_s;
-    }
-    if (seconds == 0) {
-        return WP_PAGE_FOLLOW_MS / 1000;
-    }
-    return seconds;
 }
 
 int wp_page_forward_begin(
@@ -72,91 +46,14 @@ int wp_page_forward_begin(
     const struct wp_step owed = {
         WP_STEP_FORWARD_OWED, .name = reader, .forwarder = forwarder, .start.deadline_s = seconds};
     WP_TRY(wp_page_record(run, owed));
-    WP_TRY(reader_register(run, reader, forwarder, false));
+    WP_TRY(wp_page_reader_register(run, reader, forwarder, false));
     if (list->forwards[list->forward_count - 1].is_silent) {
         return WP_OK;
     }
     if (is_here(run, reader)) {
         return wp_page_raise(run, (struct wp_page_event){WP_ON_FORWARD_TURN, .step = owed});
     }
-    return step_send(run, reader, owed);
-}
-
-/* `brought` has a bit for each link that the forwarder has passed on. */
-[[nodiscard]] static int forward_add(
-    struct wp_page_run *run, const char *reader, const char *forwarder, uint64_t brought)
-{
-    const struct wp_page *page = run->page;
-    WP_TRY(wp_page_leave(run, forwarder));
-    if (page->list.forward_count >= WP_PAGE_FORWARDS_MAX) {
-        return WP_OK;
-    }
-    bool was_listed = wp_page_is_listed(page, run->world, wp_page_list_find(&page->list, reader));
-    WP_TRY(wp_page_forward_begin(run, reader, forwarder, deadline_s(run)));
-    if (was_listed) {
-        return WP_OK;
-    }
-    return wp_page_links_send(run, reader, brought);
-}
-
-/* The reader of a corrected page is asked beside the new page's addressee, so the page keeps its home. */
-[[nodiscard]] static int corrected_reader_add(struct wp_page_run *run, const char *reader)
-{
-    const struct wp_page *page = run->page;
-    if (wp_page_is_listed(page, run->world, wp_page_list_find(&page->list, reader))) {
-        return WP_OK;
-    }
-    WP_TRY(wp_page_record(
-        run, (struct wp_step){WP_STEP_LISTED, .name = reader, .listed.reason = WP_LISTED_GIVEN}));
-    WP_TRY(reader_register(run, reader, page->head.sender, false));
-    return wp_page_links_send(run, reader, 0);
-}
-
-static bool may_forward(const struct wp_page_run *run, const struct wp_page_event *event)
-{
-    const struct wp_page *page = run->page;
-    const struct wp_party_contact *copy = wp_page_copy_find(run, event->forward.by);
-    if (!copy) {
-        return wp_page_admits(page, run->world, event->forward.by);
-    }
-    return copy->kind != WP_CONTACT_FORWARD || event->forward.undone ||
-           wp_party_forward_find(&page->parties, event->forward.by, NULL);
-}
-
-int wp_page_on_forward(struct wp_page_run *run, const struct wp_page_event *event)
-{
-    const struct wp_page *page = run->page;
-    const char *reader = event->forward.to, *forwarder = event->forward.by;
-    if (page->head.rules->keeps_status || !(page->head.alert_order || wp_page_has_list(page)) ||
-        !may_forward(run, event) || !wp_page_can_be_party(page, reader)) {
-        return WP_OK;
-    }
-    WP_TRY(wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_CONFIRM}));
-    if (!wp_page_has_list(page)) {
-        return reader_register(run, reader, forwarder, event->forward.undone);
-    }
-    if (event->forward.undone) {
-        return step_send(run, page->head.address, end_step(reader, forwarder, WP_FORWARD_UNDONE));
-    }
-    if (page->is_home && event->forward.is_correction && wp_page_is_decided(page) &&
-        wp_page_is_sender(page, forwarder)) {
-        return corrected_reader_add(run, reader);
-    }
-    if (page->is_home) {
-        return forward_add(run, reader, forwarder, event->forward.brought);
-    }
-    return step_send(run, page->head.address,
-        (struct wp_step){WP_STEP_FORWARD_OWED, .name = reader, .forwarder = forwarder});
-}
-
-int wp_page_forward_without_list(struct wp_page_run *run, const struct wp_step *step)
-{
-    bool is_undone = step->kind == WP_STEP_FORWARD_ENDED && step->forward_end.reason == WP_FORWARD_UNDONE;
-    if (!run->page->is_home || !run->page->head.alert_order ||
-        !(is_undone || step->kind == WP_STEP_FORWARD_OWED)) {
-        return WP_OK;
-    }
-    return reader_register(run, step->name, step->forwarder, is_undone);
+    return wp_page_step_send(run, reader, owed);
 }
 
 static uint32_t forwards_count(const struct wp_parties *parties)
@@ -191,57 +88,26 @@ int wp_page_on_forwarded(struct wp_page_run *run, const struct wp_page_event *ev
     return wp_page_notify_latecomer(run, step->name);
 }
 
-/* An older client does not tell the cluster of a Take, so its user would be rung in vain. */
-int wp_page_on_forward_turn(struct wp_page_run *run, const struct wp_page_event *event)
-{
-    const struct wp_step *owed = &event->step;
-    const struct wp_page_user user = wp_page_user_find(run, owed->name);
-    if (!user.device || user.reports_pages) {
-        return WP_OK;
-    }
-    return step_send(
-        run, run->page->head.address, end_step(owed->name, owed->forwarder, WP_FORWARD_UNTRACKED));
-}
-
 /* The step comes to the home from the forwarder's shard, and to the reader's shard from the home. */
 int wp_page_on_forward_owed(struct wp_page_run *run, const struct wp_page_event *event)
 {
     if (run->page->is_home) {
-        return forward_add(run, event->step.name, event->step.forwarder, 0);
+        return wp_page_homeless_forward(run, event->step.name, event->step.forwarder, 0);
     }
     WP_TRY(wp_page_record(run, event->step));
     return wp_page_on_forward_turn(run, event);
 }
 
-static bool is_sender_warned(const struct wp_page *page)
-{
-    bool was_warned = wp_page_has(page, WP_STEP_UNOPENED) || wp_page_has(page, WP_STEP_DELAYED);
-    return wp_page_overdue(page->state) ||
-           (wp_page_open(page->state) && was_warned && !wp_page_is_attended(page));
-}
-
-/* A reader's Can't reaches the forwarder and the sender as a reply, so only the deadline needs notices. */
 [[nodiscard]] static int forward_return(struct wp_page_run *run, struct wp_step end)
 {
     const struct wp_page *page = run->page;
-    bool is_late = end.forward_end.reason == WP_FORWARD_LATE, has_status = wp_page_is_decided(page);
-    if (is_late && !has_status) {
-        WP_TRY(wp_page_receipt(run, end.forwarder, WP__RECEIPT_STATE__RETURNED, end.name, WP_OK));
+    if (wp_page_is_homeless(page)) {
+        WP_TRY(wp_page_homeless_return(run, end));
     }
-    if (wp_page_is_sender(page, end.forwarder)) {
-        /* This may be the Take of somebody who was added after the deadline. */
-        if (!is_late && !has_status && is_sender_warned(page)) {
-            return wp_page_reader_warn(run, end.name);
-        }
-        return WP_OK;
+    if (wp_page_is_sender(page, end.forwarder) || wp_page_is_open_stat(page)) {
+        return WP_OK; /* Nobody else waits, or the escalation finds somebody. */
     }
-    if (is_late && !has_status && !page->head.from_system) {
-        WP_TRY(wp_page_receipt(run, page->head.sender, WP__RECEIPT_STATE__RETURNED, end.name, WP_OK));
-    }
-    if (wp_page_is_open_stat(page)) {
-        return WP_OK; /* The escalation finds somebody. */
-    }
-    return step_send(run, end.forwarder,
+    return wp_page_step_send(run, end.forwarder,
         (struct wp_step){WP_STEP_FORWARD_RETURNED, .name = end.name, .forwarder = end.forwarder});
 }
 
@@ -249,11 +115,11 @@ static bool is_sender_warned(const struct wp_page *page)
 {
     WP_TRY(wp_page_record(run, end));
     if (!is_here(run, end.name)) {
-        WP_TRY(step_send(run, end.name, end));
+        WP_TRY(wp_page_step_send(run, end.name, end));
     }
     switch (end.forward_end.reason) {
     case WP_FORWARD_UNDONE:
-        return reader_register(run, end.name, end.forwarder, true);
+        return wp_page_reader_register(run, end.name, end.forwarder, true);
     case WP_FORWARD_DECLINED:
     case WP_FORWARD_LATE:
         return forward_return(run, end);
@@ -310,8 +176,8 @@ int wp_page_forwards_decline(struct wp_page_run *run, const char *reader)
     for (uint32_t i = 0; i < list->forward_count; i++) {
         const struct wp_forward *forward = &list->forwards[i];
         if (forward->is_owed && strcmp(forward->reader, reader) == 0) {
-            WP_TRY(step_send(
-                run, run->page->head.address, end_step(reader, forward->forwarder, WP_FORWARD_DECLINED)));
+            WP_TRY(wp_page_step_send(run, run->page->head.address,
+                wp_forward_end_step(reader, forward->forwarder, WP_FORWARD_DECLINED)));
         }
     }
     return WP_OK;
@@ -321,7 +187,9 @@ int wp_page_forwards_decline(struct wp_page_run *run, const char *reader)
 static enum wp_forward_end decided_reason(const struct wp_page *page, const struct wp_forward *forward)
 {
     const struct wp_page_part *reader = wp_part_find(&page->status, forward->reader);
-    WP_ASSERT(reader);
+    if (!reader || !wp_page_is_decided(page)) {
+        return WP_FORWARD_OVERTAKEN;
+    }
     if (wp_part_is_pending(reader) && reader->is_late) {
         return WP_FORWARD_LATE;
     }
@@ -342,18 +210,18 @@ int wp_page_forwards_review(struct wp_page_run *run)
         if (wp_page_forward_due_ms(page, forward) > run->world->now_ms) {
             continue;
         }
-        enum wp_forward_end reason = WP_FORWARD_LATE;
-        if (wp_page_is_decided(page)) {
-            reason = decided_reason(page, forward);
-        } else if (forward->is_taken || WP_BUG_IS(FORWARD_NEVER_RETURNS)) {
-            reason = WP_FORWARD_TAKEN;
-        } else if (wp_page_has_overtaken(page, forward)) {
-            reason = WP_FORWARD_OVERTAKEN;
+        enum wp_forward_end reason = decided_reason(page, forward);
+        if (wp_page_is_homeless(page)) {
+            reason = wp_page_homeless_forward_end(page, forward);
         }
-        if (forward->is_taken && forward->was_escalating && !wp_page_open(page->state)) {
+        if (reason == WP_FORWARD_LATE && WP_BUG_IS(FORWARD_NEVER_RETURNS)) {
+            reason = WP_FORWARD_TAKEN;
+        }
+        if (wp_page_forward_is_taken(page, forward) && forward->was_escalating &&
+            !wp_page_open(page->state)) {
             reason = WP_FORWARD_OVERTAKEN; /* The reader's other devices have to stop ringing. */
         }
-        WP_TRY(forward_end(run, end_step(forward->reader, forward->forwarder, reason)));
+        WP_TRY(forward_end(run, wp_forward_end_step(forward->reader, forward->forwarder, reason)));
         return wp_page_raise(run, (struct wp_page_event){.kind = WP_ON_TIME}); /* Others may be due too. */
     }
     return WP_OK;

@@ -5,7 +5,6 @@
 
 #include "router/page/run.h"
 
-wp_page_handler wp_page_on_forward, wp_page_on_forward_turn;
 /* The following handle a step of their name. */
 wp_page_handler wp_page_on_forwarded, wp_page_on_forward_owed, wp_page_on_forward_ended,
     wp_page_on_forward_returned;
@@ -17,8 +16,9 @@ wp_page_handler wp_page_on_forwarded, wp_page_on_forward_owed, wp_page_on_forwar
 [[nodiscard]] int wp_page_forwards_decline(struct wp_page_run *run, const char *reader);
 /* At the home, ends one forward that is due. */
 [[nodiscard]] int wp_page_forwards_review(struct wp_page_run *run);
-/* Handles a step that needs a list, for a page that has none. A team's page can begin at its home before the
- * upgrade to feature level 5, and on a forwarder's shard after it. */
-[[nodiscard]] int wp_page_forward_without_list(struct wp_page_run *run, const struct wp_step *step);
+/* Tells the reader's shard that the reader has the page by this forward, or no longer has. */
+[[nodiscard]] int wp_page_reader_register(
+    struct wp_page_run *run, const char *reader, const char *forwarder, bool undone);
+struct wp_step wp_forward_end_step(const char *reader, const char *forwarder, enum wp_forward_end reason);
 
 #endif

@@ -88,7 +88,7 @@ static bool awaits_device(const struct wp_page_run *run, const struct wp_page_us
         return WP_OK;
     }
     const struct wp_step request = {WP_STEP_LINK_WANTED, .name = person, .forwarder = head->sender};
-    return wp_page_send(run, head->address, (struct wp_page_event){WP_ON_STEP, .step = request}, false);
+    return wp_page_step_send(run, head->address, request);
 }
 
 int wp_page_on_message_turn(struct wp_page_run *run, const struct wp_page_event *event)

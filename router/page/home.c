@@ -123,7 +123,7 @@
     bool is_new = !wp_party_find(&page->parties, step.name)->acknowledged;
     if (has_list) { /* A page can come back to somebody who had taken it before. */
         const struct wp_forward *forward = wp_page_list_forward(&page->list, step.name);
-        is_new = is_new || (forward && !forward->is_taken);
+        is_new = is_new || (forward && !wp_page_forward_is_taken(page, forward));
     }
     WP_TRY(record_if(
         run, is_new, (struct wp_step){WP_STEP_OWNER, .name = step.name, .owner.kind = WP_OWNER_LATE}));
@@ -134,7 +134,7 @@ int wp_page_report(struct wp_page_run *run, struct wp_step step)
 {
     const struct wp_page *page = run->page;
     if (!page->is_home) {
-        return wp_page_send(run, page->head.address, (struct wp_page_event){WP_ON_STEP, .step = step}, false);
+        return wp_page_step_send(run, page->head.address, step);
     }
     uint32_t round = page->chain.cover_count;
     switch (step.kind) {
@@ -170,19 +170,6 @@ int wp_page_report(struct wp_page_run *run, struct wp_step step)
     default:
         return WP_OK;
     }
-}
-
-int wp_page_leave(struct wp_page_run *run, const char *person)
-{
-    const struct wp_page *page = run->page;
-    const struct wp_step step = {WP_STEP_ACT, .name = person, .act.kind = WP_ACT_LEAVE};
-    if (page->head.rules->keeps_status) {
-        return WP_OK;
-    }
-    if (!page->is_home && wp_page_can_be_decided(page)) {
-        return wp_page_report(run, step);
-    }
-    return record_if(run, wp_page_is_decided(page), step);
 }
 
 int wp_page_share(struct wp_page_run *run, struct wp_step step)

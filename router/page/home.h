@@ -10,8 +10,6 @@
 bool wp_page_is_first_report(const struct wp_step *report);
 /* Gives a step to the home, which may be this shard. */
 [[nodiscard]] int wp_page_report(struct wp_page_run *run, struct wp_step step);
-/* Makes a decided page homeless, because of what the person has done or cannot do. It raises no event. */
-[[nodiscard]] int wp_page_leave(struct wp_page_run *run, const char *person);
 /* Gives a step to the home, and also records the step on this shard. */
 [[nodiscard]] int wp_page_share(struct wp_page_run *run, struct wp_step step);
 /* Shares a step, unless this shard has a step of that kind. */

@@ -127,7 +127,7 @@ int wp_page_owners_review(struct wp_page_run *run)
     const char *owner = wp_party_owner_awaited(&page->parties);
     WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_OWNER_MISSED, .name = owner}));
     for (uint32_t i = 0; i < page->list.count; i++) {
-        if (page->list.people[i].is_responsible) {
+        if (wp_page_is_responsible(page, page->list.people[i].name)) {
             WP_TRY(wp_page_inform(run, page->list.people[i].name, WP_CALL_OWNER_MISSED, owner));
         }
     }

@@ -8,15 +8,10 @@
  * 1. Only the home sends links, and only to the sender and the people on the list.
  * 2. A link replaces and ends nothing. Only the people who are or may become responsible are woken.
  * 3. Somebody without a key part gets a notice, and the devices that may have the message are asked for it.
- * 4. A follow-up is owed like an urgent page, to whoever is responsible. Only its sender knows that they have
- *    finished, and then names the role's new holder.
- * 5. One later report earns nobody the next. That comes from the earlier page, while they are on its list.
- * 6. On a decided page, acts bring the links (act.c), and the status has their deadlines. A person's link
- * that is no act makes the page homeless.
- * 7. A later report that corrects a STAT gets that STAT's owners, as a replacement would. */
+ * 4. One later report earns nobody the next. That comes from the earlier page, while they are on its list.
+ * 5. Acts bring people's links (act.c), and the status has their deadlines.
+ * 6. A later report that corrects a STAT gets that STAT's owners, as a replacement would. */
 #include "router/page/link.h"
-
-#include <sys/param.h>
 
 #include "base/bug.h"
 #include "base/error.h"
@@ -25,7 +20,7 @@
 #include "router/page/correction.h"
 #include "router/page/decision.h"
 #include "router/page/home.h"
-#include "router/page/inform.h"
+#include "router/page/homeless.h"
 #include "router/page/people.h"
 #include "router/page/replacement.h"
 
@@ -34,27 +29,14 @@ static bool is_report(const struct wp_page *page, const char *writer)
     return page->head.from_system && wp_page_is_sender(page, writer);
 }
 
-static bool has_responsible(const struct wp_page_list *list)
-{
-    for (uint32_t i = 0; i < list->count; i++) {
-        if (list->people[i].is_responsible) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool is_woken(const struct wp_page *page, uint32_t number, const char *person)
 {
-    const struct wp_page_list *list = &page->list;
     const struct wp_page_text *text = wp_page_link_text(page, number);
     if (text && wp_page_is_decided(page)) {
         const struct wp_page_part *part = wp_part_of(&page->status, person);
         return !text->is_seen && part && part->side != text->side && wp_part_is_open(part);
     }
-    const struct wp_forward *forward = wp_page_list_forward(list, person);
-    return wp_page_is_sender(page, person) || !has_responsible(list) || (forward && !forward->is_taken) ||
-           wp_page_list_find(list, person)->is_responsible;
+    return wp_page_is_homeless(page) && wp_page_homeless_link_wakes(page, person);
 }
 
 /* Says whether the person would be owed a correction of this page. A superseded page has passed its owners on
@@ -189,37 +171,6 @@ int wp_page_link_refusal(
     return WP_OK;
 }
 
-/* The sender's device is online, and passes the page and the earlier messages on to a new holder. */
-[[nodiscard]] static int follow_up_begin(
-    struct wp_page_run *run, const Wp__RoleEntry *holder, const char *awaited)
-{
-    struct wp_step owed = {WP_STEP_FOLLOW_UP, .start.deadline_s = run->world->urgent_deadline_s};
-    if (awaited && wp_page_can_be_party(run->page, awaited)) {
-        owed.name = awaited;
-    }
-    if (owed.start.deadline_s) {
-        WP_TRY(wp_page_record(run, owed));
-    }
-    if (!holder) {
-        return WP_OK;
-    }
-    return wp_page_record(
-        run, (struct wp_step){WP_STEP_LISTED, .name = holder->address, .listed.reason = WP_LISTED_HOLDER});
-}
-
-/* The sender's device cannot have passed on what was linked between its fetch of the list and the follow-up
- * with this number. */
-[[nodiscard]] static int crossed_links_send(
-    struct wp_page_run *run, uint32_t version, uint32_t number, const char *holder)
-{
-    if (!run->page->head.rules->versions_holder) {
-        return WP_OK;
-    }
-    uint32_t known = MIN(wp_page_version_link_count(version), number);
-    uint64_t except = ((UINT64_C(1) << known) - 1) | UINT64_C(1) << number;
-    return wp_page_links_send(run, holder, except);
-}
-
 int wp_page_on_link(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page *page = run->page;
@@ -233,16 +184,8 @@ int wp_page_on_link(struct wp_page_run *run, const struct wp_page_event *event)
     WP_TRY(wp_page_record(
         run, (struct wp_step){WP_STEP_LINKED, .name = event->link.writer, .link.tag = event->link.tag}));
     WP_TRY(wp_page_emit(run, (struct wp_page_effect){WP_DO_LINK_KEEP, .link = {*event, number}}));
-    const Wp__RoleEntry *holder = NULL;
     if (event->link.is_follow_up && wp_page_is_sender(page, event->link.writer)) {
-        holder = wp_page_new_holder(page, run->world);
-        WP_TRY(follow_up_begin(run, holder, event->link.awaited));
-    }
-    if (holder) {
-        const struct wp_step given = {
-            WP_STEP_FORWARDED, .name = holder->address, .forwarder = page->head.sender};
-        WP_TRY(wp_page_send(run, given.name, (struct wp_page_event){WP_ON_STEP, .step = given}, false));
-        WP_TRY(crossed_links_send(run, event->link.version, number, holder->address));
+        WP_TRY(wp_page_follow_up_begin(run, event, number));
     }
     return link_spread(run, number, event->link.sent_to);
 }
@@ -327,8 +270,7 @@ int wp_page_on_link_copy(struct wp_page_run *run, const struct wp_page_event *ev
     queue.link.event.people.call.copy.has_receipts = false; /* The text follows as another message. */
     WP_TRY(wp_page_emit(run, queue));
     const struct wp_step request = {WP_STEP_LINK_WANTED, .name = person, .forwarder = message->writer};
-    return wp_page_send(
-        run, run->page->head.address, (struct wp_page_event){WP_ON_STEP, .step = request}, false);
+    return wp_page_step_send(run, run->page->head.address, request);
 }
 
 int wp_page_on_link_wanted(struct wp_page_run *run, const struct wp_page_event *event)
@@ -344,103 +286,14 @@ int wp_page_on_link_wanted(struct wp_page_run *run, const struct wp_page_event *
         WP_TRY(wp_page_receipt(run, page->head.sender, WP__RECEIPT_STATE__WANTED, person, WP_OK));
     }
     /* While nobody is responsible, the first two on the list are the likeliest to have everything. */
-    uint32_t first = has_responsible(&page->list) ? 0 : 2;
+    uint32_t first = wp_page_has_responsible(page) ? 0 : 2;
     for (uint32_t i = 0; i < page->list.count; i++) {
         const struct wp_listed *reader = &page->list.people[i];
-        bool is_asked =
-            i < first || reader->is_responsible || (forward && forward->forwarder == reader->name);
+        bool is_asked = i < first || wp_page_is_responsible(page, reader->name) ||
+                        (forward && forward->forwarder == reader->name);
         if (is_asked && strcmp(reader->name, person) != 0 && strcmp(reader->name, writer) != 0 &&
             wp_page_is_listed(page, run->world, reader)) {
             WP_TRY(wp_page_receipt(run, reader->name, WP__RECEIPT_STATE__WANTED, person, WP_OK));
-        }
-    }
-    return WP_OK;
-}
-
-int wp_page_on_link_opened(struct wp_page_run *run, const struct wp_page_event *event)
-{
-    const struct wp_page_list *list = &run->page->list;
-    const struct wp_listed *person = wp_page_list_find(list, event->step.name);
-    for (uint32_t i = 0; person->name && i < list->link_count; i++) {
-        const struct wp_link *link = &list->links[i];
-        if (link->tag == event->step.link.tag && link->due_ms && !(person->opened_links >> i & 1)) {
-            return wp_page_record(run, event->step);
-        }
-    }
-    return WP_OK;
-}
-
-/* Returns somebody who should have opened the follow-up, or NULL if somebody has. */
-static const char *follow_up_missed_by(const struct wp_page *page, uint32_t number)
-{
-    bool is_taken = has_responsible(&page->list);
-    if ((!is_taken && wp_page_is_stat(page)) || page->state == WP_PAGE_RECALLED) {
-        return NULL; /* A STAT that nobody has taken is escalating or closed. */
-    }
-    const char *name = wp_address_parse(page->head.address).name;
-    const struct wp_listed *awaited = wp_page_list_find(&page->list, page->list.links[number].awaited);
-    for (uint32_t i = 0; i < page->list.count; i++) {
-        const struct wp_listed *listed = &page->list.people[i];
-        if ((is_taken && !listed->is_responsible) || (awaited->is_responsible && listed != awaited)) {
-            continue;
-        }
-        if (listed->opened_links >> number & 1 || listed->cannot_report) {
-            return NULL;
-        }
-        if (is_taken) {
-            name = listed->name;
-        }
-    }
-    return name;
-}
-
-/* The same for a decided page, whose follow-up is seen or late. */
-static const char *text_missed_by(const struct wp_page *page, uint32_t number)
-{
-    const struct wp_page_status *status = &page->status;
-    uint32_t index = wp_text_index(status, page->list.links[number].tag);
-    if (index == status->text_count || !wp_text_is_pending(&status->texts[index]) ||
-        wp_page_status_is_escalating(status)) {
-        return NULL;
-    }
-    const struct wp_page_part *awaited = wp_text_awaited(status, index);
-    if (!awaited) {
-        return page->head.address;
-    }
-    return awaited->name;
-}
-
-[[nodiscard]] static int decided_follow_up_end(struct wp_page_run *run, uint32_t number)
-{
-    const char *name = text_missed_by(run->page, number);
-    WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_FOLLOW_UP_DUE, .name = name,
-                                   .link.tag = run->page->list.links[number].tag}));
-    if (name) {
-        WP_TRY(wp_page_sender_check(run, name));
-    }
-    return wp_page_raise(run, (struct wp_page_event){.kind = WP_ON_TIME}); /* More may be due. */
-}
-
-int wp_page_follow_ups_review(struct wp_page_run *run)
-{
-    const struct wp_page *page = run->page;
-    for (uint32_t i = 0; i < page->list.link_count; i++) {
-        const struct wp_link *link = &page->list.links[i];
-        if (wp_page_follow_up_due_ms(page, i) > run->world->now_ms) {
-            continue;
-        }
-        if (wp_page_is_decided(page)) {
-            return decided_follow_up_end(run, i);
-        }
-        const char *name = follow_up_missed_by(page, i);
-        WP_TRY(wp_page_record(
-            run, (struct wp_step){WP_STEP_FOLLOW_UP_DUE, .name = name, .link.tag = link->tag}));
-        if (name) {
-            const struct wp_page_effect warning = {WP_DO_LINK_WARN, .link = {{.party.person = name}, i}};
-            WP_TRY(wp_page_emit(run, warning));
-            const char *callee = has_responsible(&page->list) ? name : page->head.address;
-            WP_TRY(wp_page_sender_check(run, callee));
-            return wp_page_raise(run, (struct wp_page_event){.kind = WP_ON_TIME}); /* More may be due. */
         }
     }
     return WP_OK;
@@ -517,8 +370,7 @@ int wp_page_contacts_list(struct wp_page_run *run, const struct wp_page_event *e
         } else if (page->addressing->has_members && contact->kind != WP_CONTACT_COVER_NOTICE) {
             step.listed.reason = WP_LISTED_MEMBER;
         }
-        WP_TRY(
-            wp_page_send(run, page->head.address, (struct wp_page_event){WP_ON_STEP, .step = step}, false));
+        WP_TRY(wp_page_step_send(run, page->head.address, step));
     }
     return WP_OK;
 }

@@ -10,7 +10,7 @@
 
 wp_page_handler wp_page_on_link, wp_page_on_link_recalled, wp_page_on_link_copy, wp_page_on_later_readers;
 /* The following handle a step of their name at the home. */
-wp_page_handler wp_page_on_listed, wp_page_on_link_opened, wp_page_on_link_wanted;
+wp_page_handler wp_page_on_listed, wp_page_on_link_wanted;
 
 /* Reports to the home whoever has been given the page by the event's contacts, from `first` on. */
 [[nodiscard]] int wp_page_contacts_list(
@@ -22,7 +22,5 @@ wp_page_handler wp_page_on_listed, wp_page_on_link_opened, wp_page_on_link_wante
     struct wp_page_run *run, const char *person, uint64_t except, Wp__Lane lane);
 /* Whether the person is at one of the addresses that a link's writer has served. */
 bool wp_page_was_sent_to(const struct wp_page_run *run, struct wp_page_people sent_to, const char *person);
-/* Warns the sender of each follow-up that is due and unopened. */
-[[nodiscard]] int wp_page_follow_ups_review(struct wp_page_run *run);
 
 #endif

@@ -1,9 +1,8 @@
 /* The people of a page live on many shards, and their phones are asleep. The home therefore keeps one list.
  * For example, Ann's STAT goes to Omar, escalates to Dee, and Dee takes the STAT and forwards it to Bob. The
- * list has Omar, Dee and Bob. Dee is responsible, and the forward is owed until Bob takes the page.
+ * list has Omar, Dee and Bob, who all get the page's texts. Only the status says who is responsible.
  *
- * 1. Taking a forward makes the reader responsible in the forwarder's place.
- * 2. The names of a recorded step are interned, so changes compare pointers. Queries accept any string. */
+ * The names of a recorded step are interned, so changes compare pointers. Queries accept any string. */
 #include "router/page/list.h"
 
 #include <stdlib.h>
@@ -14,7 +13,7 @@
 #include "base/try.h"
 #include "proto/page/query.h"
 
-static struct wp_listed *listed_find(const struct wp_page_list *list, const char *person)
+struct wp_listed *wp_page_list_entry(const struct wp_page_list *list, const char *person)
 {
     for (uint32_t i = 0; i < list->count; i++) {
         if (strcmp(list->people[i].name, person) == 0) {
@@ -27,7 +26,7 @@ static struct wp_listed *listed_find(const struct wp_page_list *list, const char
 [[nodiscard]] static int listed_get(
     struct wp_page_list *list, const struct wp_step *step, struct wp_listed **ret_listed)
 {
-    *ret_listed = listed_find(list, step->name);
+    *ret_listed = wp_page_list_entry(list, step->name);
     if (!*ret_listed) {
         WP_TRY(WP_ARRAY_RESERVE(list->people, list->count, list->capacity, 1));
         *ret_listed = &list->people[list->count++];
@@ -41,7 +40,6 @@ static struct wp_listed *listed_find(const struct wp_page_list *list, const char
     struct wp_listed *listed;
     WP_TRY(listed_get(list, step, &listed));
     if (step->listed.reason == WP_LISTED_EXCUSED) {
-        listed->is_excused = true;
         return WP_OK;
     }
     if (step->listed.reason == WP_LISTED_LEFT) {
@@ -57,7 +55,6 @@ static struct wp_listed *listed_find(const struct wp_page_list *list, const char
         listed->is_given = true;
         listed->has_left = false;
     }
-    listed->is_responsible = listed->is_responsible || step->listed.reason == WP_LISTED_HOLDER;
     return WP_OK;
 }
 
@@ -66,7 +63,7 @@ int wp_page_list_act_replay(struct wp_page_list *list, const struct wp_step *ste
     if (!wp_act_needs_part(step->act.kind) || step->act.kind == WP_ACT_HIDE) {
         return WP_OK;
     }
-    bool is_new = !listed_find(list, step->name);
+    bool is_new = !wp_page_list_entry(list, step->name);
     struct wp_listed *listed;
     WP_TRY(listed_get(list, step, &listed));
     listed->is_member = listed->is_member || is_new;
@@ -74,34 +71,11 @@ int wp_page_list_act_replay(struct wp_page_list *list, const struct wp_step *ste
     return WP_OK;
 }
 
-/* Somebody who has asked two colleagues needs only one of them. */
-static void siblings_relieve(struct wp_page_list *list, const char *forwarder)
-{
-    for (uint32_t i = 0; i < list->forward_count; i++) {
-        struct wp_forward *forward = &list->forwards[i];
-        forward->is_taken = forward->is_taken || (forward->is_owed && forward->forwarder == forwarder);
-    }
-}
-
 [[nodiscard]] static int taker_replay(struct wp_page_list *list, const struct wp_step *step)
 {
     struct wp_listed *taker;
     WP_TRY(listed_get(list, step, &taker));
-    taker->has_taken = taker->is_responsible = true;
-    taker->is_relieved = false;
-    for (uint32_t i = 0; i < list->forward_count; i++) {
-        struct wp_forward *forward = &list->forwards[i];
-        if (forward->reader != step->name || forward->is_taken || forward->is_undone) {
-            continue;
-        }
-        forward->is_taken = true;
-        struct wp_listed *forwarder = listed_find(list, forward->forwarder);
-        if (forwarder) { /* The page's sender is not on the list. */
-            forwarder->is_responsible = false;
-            forwarder->is_relieved = true;
-            siblings_relieve(list, forwarder->name);
-        }
-    }
+    taker->has_taken = true;
     return WP_OK;
 }
 
@@ -115,7 +89,6 @@ static void siblings_relieve(struct wp_page_list *list, const char *forwarder)
     list->forwards[list->forward_count++] = (struct wp_forward){.reader = step->name,
         .forwarder = step->forwarder,
         .time_ms = step->time_ms,
-        .due_ms = step->time_ms + step->start.deadline_s * UINT64_C(1000),
         .is_owed = true,
         .was_escalating = is_escalating};
     return WP_OK;
@@ -123,28 +96,12 @@ static void siblings_relieve(struct wp_page_list *list, const char *forwarder)
 
 static void forward_end_replay(struct wp_page_list *list, const struct wp_step *step)
 {
-    list->has_older_reader = list->has_older_reader || step->forward_end.reason == WP_FORWARD_UNTRACKED;
     for (uint32_t i = 0; i < list->forward_count; i++) {
         struct wp_forward *forward = &list->forwards[i];
         if (forward->reader == step->name && forward->forwarder == step->forwarder) {
             forward->is_owed = false;
             forward->is_undone = forward->is_undone || step->forward_end.reason == WP_FORWARD_UNDONE;
         }
-    }
-}
-
-void wp_page_list_take_undo(
-    struct wp_page_list *list, const struct wp_step *end, enum wp_part_state forwarder_state)
-{
-    struct wp_listed *reader = listed_find(list, end->name);
-    struct wp_listed *forwarder = listed_find(list, end->forwarder);
-    if (!reader || !reader->has_taken) {
-        return;
-    }
-    reader->has_taken = reader->is_responsible = false;
-    if (forwarder && forwarder_state != WP_PART_RELIEVED) {
-        forwarder->is_relieved = false;
-        forwarder->is_responsible = forwarder->has_taken;
     }
 }
 
@@ -158,29 +115,15 @@ void wp_page_list_take_undo(
     return WP_OK;
 }
 
-static void link_replay(struct wp_page_list *list, const struct wp_step *step)
+static void recall_replay(struct wp_page_list *list, const struct wp_step *step)
 {
-    struct wp_listed *person = listed_find(list, step->name);
     for (uint32_t i = 0; i < list->link_count; i++) {
-        struct wp_link *link = &list->links[i];
-        if (link->tag != step->link.tag) {
-            continue;
-        }
-        if (step->kind != WP_STEP_LINK_OPENED) {
-            link->due_ms = 0;
-            link->is_recalled = link->is_recalled || step->kind == WP_STEP_LINK_RECALLED;
-        } else if (person) {
-            person->opened_links |= UINT64_C(1) << i;
-        }
+        list->links[i].is_recalled = list->links[i].is_recalled || list->links[i].tag == step->link.tag;
     }
 }
 
 static void opening_replay(struct wp_page_list *list, const struct wp_step *step)
 {
-    struct wp_listed *person = listed_find(list, step->name);
-    if (person) {
-        person->cannot_report = step->opening.by_delivery;
-    }
     if (step->opening.in_turn) {
         list->is_opened = true;
         list->has_older_reader = list->has_older_reader || step->opening.by_delivery;
@@ -190,19 +133,12 @@ static void opening_replay(struct wp_page_list *list, const struct wp_step *step
 
 int wp_page_list_replay(struct wp_page_list *list, const struct wp_step *step, bool is_escalating)
 {
+    if (wp_step_is_take(step)) {
+        return taker_replay(list, step);
+    }
     switch (step->kind) {
     case WP_STEP_LISTED:
         return person_replay(list, step);
-    case WP_STEP_ACKNOWLEDGED:
-        if (step->ack.rank == WP_BY_DELIVERY) {
-            return WP_OK;
-        }
-        return taker_replay(list, step);
-    case WP_STEP_OWNER:
-        if (step->owner.kind != WP_OWNER_LATE) {
-            return WP_OK;
-        }
-        return taker_replay(list, step);
     case WP_STEP_FORWARD_OWED:
         return forward_replay(list, step, is_escalating);
     case WP_STEP_FORWARD_ENDED:
@@ -210,17 +146,8 @@ int wp_page_list_replay(struct wp_page_list *list, const struct wp_step *step, b
         break;
     case WP_STEP_LINKED:
         return link_add(list, step);
-    case WP_STEP_FOLLOW_UP:
-        if (list->link_count > 0) {
-            list->links[list->link_count - 1].due_ms =
-                step->time_ms + step->start.deadline_s * UINT64_C(1000);
-            list->links[list->link_count - 1].awaited = step->name;
-        }
-        break;
-    case WP_STEP_FOLLOW_UP_DUE:
-    case WP_STEP_LINK_OPENED:
     case WP_STEP_LINK_RECALLED:
-        link_replay(list, step);
+        recall_replay(list, step);
         break;
     case WP_STEP_OPENED:
         opening_replay(list, step);
@@ -241,7 +168,7 @@ void wp_page_list_fini(struct wp_page_list *list)
 const struct wp_listed *wp_page_list_find(const struct wp_page_list *list, const char *person)
 {
     static const struct wp_listed stranger;
-    const struct wp_listed *listed = listed_find(list, person);
+    const struct wp_listed *listed = wp_page_list_entry(list, person);
     if (!listed) {
         return &stranger;
     }

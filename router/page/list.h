@@ -1,6 +1,6 @@
-/* The list holds what a page's home knows of the page's people and messages: who has the page, who has taken
- * it, which forwards are owed, and which messages are linked. The shard of a forward's reader also records
- * that forward. Pages from below feature level 5 have an empty list.
+/* The list holds who gets a page's texts, whom the page was forwarded to, and which messages are linked. The
+ * home keeps it, and the shard of a forward's reader also records that forward. Pages from below feature
+ * level 5 have an empty list. Members that are marked as homeless_list.c's stay zero from level 7.
  *
  * Only replaying steps changes the list, so loading the steps again gives the same list. */
 #ifndef WP_ROUTER_PAGE_LIST_H
@@ -9,40 +9,44 @@
 #include "router/page/step.h"
 
 #define WP_PAGE_LINKS_MAX 64U
-#define WP_PAGE_FORWARDS_MAX                                                                                 \
-    32U /* On each shard. Any further reader hears only from the forwarder's device. */
+#define WP_PAGE_FORWARDS_MAX 32U /* On each shard. */
 
 struct wp_listed {
-    const char *name;      /* Interned. */
-    uint64_t since_ms;     /* Whoever took over the name later is not meant. */
-    uint64_t opened_links; /* A bit for each link that the person has opened. */
-    bool is_given;         /* The person stays on the list. */
-    bool has_taken;        /* The person is on the list for having taken the page. */
-    bool is_member;        /* The person is on the list while in the addressed team. */
-    bool has_earlier;      /* The person is on the list for having an earlier report. */
-    bool has_left;         /* The person was given the page in a covering team, and has left that team. */
-    bool has_acted;        /* The person has done more than open or hide the page. */
-    bool is_relieved;      /* Somebody has taken this person's forward. */
+    const char *name;  /* Interned. */
+    uint64_t since_ms; /* Whoever took over the name later is not meant. */
+    bool is_given;     /* The person stays on the list. */
+    bool has_taken;    /* The person is on the list for having taken the page. */
+    bool is_member;    /* The person is on the list while in the addressed team. */
+    bool has_earlier;  /* The person is on the list for having an earlier report. */
+    bool has_left;     /* The person was given the page in a covering team, and has left that team. */
+    bool has_acted;    /* The person has done more than open or hide the page. */
+    /* These are homeless_list.c's. */
+    bool is_relieved;    /* Somebody has taken this person's forward. */
     bool is_responsible; /* The person has taken the page or holds its role, and nobody has relieved them. */
     bool is_excused;     /* The person has declined the STAT, or the page that climbs. */
     bool cannot_report;  /* The person has only clients that do not report what was opened. */
+    uint64_t opened_links; /* A bit for each link that the person has opened. */
 };
 
 struct wp_forward {
     const char *reader, *forwarder; /* Interned. */
-    uint64_t time_ms, due_ms;
-    bool is_owed, is_undone;
-    bool is_taken;       /* By the reader, or by another reader of the same forwarder. */
+    uint64_t time_ms;
+    bool is_owed; /* The reader's shard has not been told of the forward's end. */
+    bool is_undone;
     bool is_silent;      /* It rings as no STAT: its reader is an asker, or a taken STAT is handed over. */
     bool was_escalating; /* The page was an open STAT when it was forwarded. */
+    /* These are homeless_list.c's. */
+    bool is_taken; /* By the reader, or by another reader of the same forwarder. */
+    uint64_t due_ms;
 };
 
 struct wp_link {
-    const char *writer;  /* Interned. */
+    const char *writer; /* Interned. */
+    uint32_t tag;       /* The end of the message's ID. */
+    bool is_recalled;
+    /* These are homeless_list.c's. */
     const char *awaited; /* Interned. With `due_ms`: who must open the follow-up; "": any taker. */
     uint64_t due_ms;     /* When a follow-up must have been opened; 0: nothing is owed. */
-    uint32_t tag;        /* The end of the message's ID. */
-    bool is_recalled;
 };
 
 struct wp_page_list {
@@ -63,14 +67,12 @@ struct wp_page_list {
     struct wp_page_list *list, const struct wp_step *step, bool is_escalating);
 /* The same for a person's act on a page that keeps its status. A member of a large team is listed by it. */
 [[nodiscard]] int wp_page_list_act_replay(struct wp_page_list *list, const struct wp_step *step);
-/* Applies the recorded end of a forward whose recall has left the reader without a part in the status. The
- * reader's Take no longer counts. `forwarder_state` is that of the forwarder's part. */
-void wp_page_list_take_undo(
-    struct wp_page_list *list, const struct wp_step *end, enum wp_part_state forwarder_state);
 void wp_page_list_fini(struct wp_page_list *list);
 
 /* What the following return is valid until the next step. */
 
+/* For replaying. NULL for a stranger. */
+struct wp_listed *wp_page_list_entry(const struct wp_page_list *list, const char *person);
 /* Never NULL. A stranger has no name and no flags. */
 const struct wp_listed *wp_page_list_find(const struct wp_page_list *list, const char *person);
 /* The newest forward to the person that was not undone, or NULL. */

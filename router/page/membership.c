@@ -199,8 +199,7 @@ int wp_page_on_add_people(struct wp_page_run *run, const struct wp_page_event *e
         const struct wp_party *party = wp_party_find(&page->parties, person);
         if (party->removed && !party->declined && !wp_party_turn_find(&page->parties, person)) {
             const struct wp_step left = {WP_STEP_LISTED, .name = person, .listed.reason = WP_LISTED_LEFT};
-            WP_TRY(wp_page_send(
-                run, page->head.address, (struct wp_page_event){WP_ON_STEP, .step = left}, false));
+            WP_TRY(wp_page_step_send(run, page->head.address, left));
         }
     }
     return WP_OK;

@@ -13,6 +13,7 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "router/page/home.h"
+#include "router/page/homeless.h"
 
 [[nodiscard]] static int opening_share(struct wp_page_run *run, const char *person, bool by_delivery)
 {
@@ -56,6 +57,5 @@ int wp_page_on_opened(struct wp_page_run *run, const struct wp_page_event *event
         return wp_page_opening_report(run, person);
     }
     const struct wp_step step = {WP_STEP_LINK_OPENED, .name = person, .link.tag = event->opened.tag};
-    return wp_page_send(
-        run, run->page->head.address, (struct wp_page_event){WP_ON_STEP, .step = step}, false);
+    return wp_page_step_send(run, run->page->head.address, step);
 }

@@ -5,9 +5,7 @@
  * 1. Only the home decides on an outcome. The other shards repeat the outcome for their own parties.
  * 2. A STAT's sender hears of every outcome, and covers of every end. Recipients hear of every end except a
  *    delivery that counts. A forward's reader hears here of a recall, cancel or replacement (see forward.c).
- * 3. A shard or recipient that joins after the outcome is notified on joining.
- * 4. The readers of the sender's own forwards are warned with the sender, who may have left the bedside to
- *    them. Only their devices know whether they were added or asked instead. */
+ * 3. A shard or recipient that joins after the outcome is notified on joining. */
 #include "router/page/outcome.h"
 
 #include "base/assert.h"
@@ -15,6 +13,7 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "router/page/decision.h"
+#include "router/page/homeless.h"
 
 int wp_page_outcome_notify(struct wp_page_run *run, const char *user)
 {
@@ -129,28 +128,6 @@ int wp_page_peers_notify(struct wp_page_run *run, struct wp_step step)
         const struct wp_page_effect send = {
             WP_DO_SEND, .send = {.event = {WP_ON_STEP, .step = step}, .shard = run->page->peers[i].shard}};
         WP_TRY(wp_page_emit(run, send));
-    }
-    return WP_OK;
-}
-
-int wp_page_reader_warn(struct wp_page_run *run, const char *reader)
-{
-    const char *addressee = wp_address_parse(run->page->head.address).name;
-    return wp_page_receipt(run, reader, WP__RECEIPT_STATE__UNOPENED, addressee, WP_OK);
-}
-
-int wp_page_readers_warn(struct wp_page_run *run)
-{
-    const struct wp_page_list *list = &run->page->list;
-    if (wp_page_is_decided(run->page)) {
-        return WP_OK; /* Its status warns them. */
-    }
-    for (uint32_t i = 0; i < list->forward_count; i++) {
-        const struct wp_forward *forward = &list->forwards[i];
-        if (wp_page_is_sender(run->page, forward->forwarder) && !forward->is_taken &&
-            wp_page_list_forward(list, forward->reader) == forward) {
-            WP_TRY(wp_page_reader_warn(run, forward->reader));
-        }
     }
     return WP_OK;
 }

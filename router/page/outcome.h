@@ -17,9 +17,5 @@
 [[nodiscard]] int wp_page_notify_covered(struct wp_page_run *run, const char *cover);
 /* Sends a step from the home to every shard that has joined. */
 [[nodiscard]] int wp_page_peers_notify(struct wp_page_run *run, struct wp_step step);
-/* Tells the reader of a forward that the page's sender has been warned. */
-[[nodiscard]] int wp_page_reader_warn(struct wp_page_run *run, const char *reader);
-/* The same for everybody to whom the sender has forwarded the page. */
-[[nodiscard]] int wp_page_readers_warn(struct wp_page_run *run);
 
 #endif

@@ -23,6 +23,7 @@
 #include "router/page/forward.h"
 #include "router/page/holder.h"
 #include "router/page/home.h"
+#include "router/page/homeless.h"
 #include "router/page/inform.h"
 #include "router/page/late_text.h"
 #include "router/page/link.h"

@@ -90,13 +90,14 @@ bool wp_page_awaits(
     const struct wp_page *page, const struct wp_page_world *world, const struct wp_listed *listed)
 {
     const struct wp_forward *forward = wp_page_list_forward_owed(&page->list, listed->name, NULL);
-    if ((forward && !forward->is_taken) || wp_party_find(&page->parties, listed->name)->is_awaited) {
+    if ((forward && !wp_page_forward_is_taken(page, forward)) ||
+        wp_party_find(&page->parties, listed->name)->is_awaited) {
         return true;
     }
     bool has_turn = !page->addressing->has_holder || page->chain.cover_count > 0 ||
                     wp_page_is_at_address(page, world, listed->name);
     if (wp_page_is_stat(page) || wp_page_is_climbing(page)) {
-        return wp_page_open(page->state) && has_turn && !listed->is_excused;
+        return wp_page_open(page->state) && has_turn && !wp_page_has_declined(page, listed->name);
     }
     if (!page->head.awaits_opening || wp_page_is_attended(page) || page->state == WP_PAGE_RECALLED) {
         return false;

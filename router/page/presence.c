@@ -141,8 +141,7 @@ int wp_page_on_presence(struct wp_page_run *run, const struct wp_page_event *eve
         report.act.kind = WP_ACT_BACK;
     }
     WP_TRY(wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_CONFIRM}));
-    return wp_page_send(
-        run, run->page->head.address, (struct wp_page_event){WP_ON_STEP, .step = report}, false);
+    return wp_page_step_send(run, run->page->head.address, report);
 }
 
 int wp_page_on_presence_report(struct wp_page_run *run, const struct wp_page_event *event)

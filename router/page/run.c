@@ -76,6 +76,11 @@ int wp_page_send(struct wp_page_run *run, const char *address, struct wp_page_ev
     return wp_page_emit(run, (struct wp_page_effect){WP_DO_SEND, .send = {event, shard, with_text}});
 }
 
+int wp_page_step_send(struct wp_page_run *run, const char *address, struct wp_step step)
+{
+    return wp_page_send(run, address, (struct wp_page_event){WP_ON_STEP, .step = step}, false);
+}
+
 int wp_page_send_people(struct wp_page_run *run, enum wp_page_event_kind kind, struct wp_page_call call,
     struct wp_page_people people)
 {

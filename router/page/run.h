@@ -27,6 +27,8 @@ typedef int wp_page_handler(struct wp_page_run *run, const struct wp_page_event 
 /* Sends a signal to the shard of `address`. A signal for this shard is raised instead. */
 [[nodiscard]] int wp_page_send(
     struct wp_page_run *run, const char *address, struct wp_page_event event, bool with_text);
+/* The same for a step. */
+[[nodiscard]] int wp_page_step_send(struct wp_page_run *run, const char *address, struct wp_step step);
 /* Sends one of the signals that name people, to each of their shards. */
 [[nodiscard]] int wp_page_send_people(struct wp_page_run *run, enum wp_page_event_kind kind,
     struct wp_page_call call, struct wp_page_people people);

@@ -17,6 +17,7 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "router/page/decision.h"
+#include "router/page/homeless_list.h"
 
 /* A team's copies and parts are submitted one by one, so a device that can acknowledge may be yet to come. */
 #define SETTLE_MS 5000U
@@ -289,13 +290,11 @@ static void peer_mark(struct wp_page *page, uint32_t shard)
         page->list.forwards[page->list.forward_count - 1].is_silent =
             reader && (reader->side == WP_SIDE_ASKER || (reader->is_hand_over && page->status.was_taken));
     }
-    if (step->kind == WP_STEP_FORWARD_ENDED && step->forward_end.reason == WP_FORWARD_UNDONE &&
-        wp_page_is_decided(page)) {
-        const struct wp_page_part *reader = wp_part_find(&page->status, step->name);
-        const struct wp_page_part *forwarder = wp_part_find(&page->status, step->forwarder);
-        if (reader && forwarder && reader->state == WP_PART_RELIEVED) {
-            wp_page_list_take_undo(&page->list, step, forwarder->state);
-        }
+    if (!page->head.rules->keeps_status) {
+        wp_page_homeless_replay(page, step);
+    }
+    if (wp_page_step_undoes_take(page, step)) {
+        wp_page_list_entry(&page->list, step->name)->has_taken = false;
     }
     return WP_OK;
 }
@@ -352,29 +351,13 @@ uint64_t wp_page_forward_due_ms(const struct wp_page *page, const struct wp_forw
     if (!forward->is_owed || !page->is_home) {
         return UINT64_MAX;
     }
-    bool is_decided = wp_page_is_decided(page);
-    if (is_decided && wp_page_forward_is_pending(page, forward)) {
+    if (wp_page_is_decided(page) && wp_page_forward_is_pending(page, forward)) {
         return UINT64_MAX;
     }
-    if (is_decided || forward->is_taken || wp_page_has_overtaken(page, forward)) {
-        return forward->time_ms;
+    if (wp_page_is_homeless(page) && wp_page_homeless_forward_end(page, forward) == WP_FORWARD_LATE) {
+        return forward->due_ms;
     }
-    return forward->due_ms;
-}
-
-uint64_t wp_page_follow_up_due_ms(const struct wp_page *page, uint32_t number)
-{
-    if (!page->list.links[number].due_ms) {
-        return UINT64_MAX;
-    }
-    const struct wp_page_text *text = wp_page_link_text(page, number);
-    if (!text || !wp_page_is_decided(page)) {
-        return page->list.links[number].due_ms;
-    }
-    if (!wp_text_is_pending(text) || text->is_late) {
-        return text->time_ms;
-    }
-    return UINT64_MAX;
+    return forward->time_ms;
 }
 
 uint64_t wp_page_owners_due_ms(const struct wp_page *page)
@@ -507,7 +490,7 @@ uint64_t wp_page_reader_since(
 
 uint64_t wp_page_owner_since(const struct wp_page *page, const struct wp_party *party, uint64_t now_ms)
 {
-    if (!page->is_home || wp_page_list_find(&page->list, party->name)->is_relieved) {
+    if (!page->is_home || wp_page_has_passed_on(page, party->name)) {
         return 0;
     }
     if (party->acknowledged || party->has_opened) {

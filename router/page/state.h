@@ -244,12 +244,6 @@ static inline bool wp_page_has_stand_in(const struct wp_page *page)
     return page->was_passed_on;
 }
 
-/* Whether the forward has lost its purpose, because the page was answered or taken back. */
-static inline bool wp_page_has_overtaken(const struct wp_page *page, const struct wp_forward *forward)
-{
-    return page->state == WP_PAGE_RECALLED || (forward->was_escalating && !wp_page_open(page->state));
-}
-
 /* Whether the page is a role's message that is neither queued for anybody nor refused. */
 static inline bool wp_page_not_yet_queued(const struct wp_page *page)
 {
@@ -355,8 +349,6 @@ uint64_t wp_page_unopened_end_ms(const struct wp_page *page);
 uint64_t wp_page_climb_due_ms(const struct wp_page *page);
 /* When the home is to end the forward. */
 uint64_t wp_page_forward_due_ms(const struct wp_page *page, const struct wp_forward *forward);
-/* When the home is to end the follow-up of the link with this number. */
-uint64_t wp_page_follow_up_due_ms(const struct wp_page *page, uint32_t number);
 /* When the home of an ended STAT is to report the owners who have not opened it. */
 uint64_t wp_page_owners_due_ms(const struct wp_page *page);
 

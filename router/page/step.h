@@ -295,6 +295,13 @@ static inline bool wp_step_is_outcome(const struct wp_step *step)
     return step->kind >= WP_STEP_OVERDUE;
 }
 
+/* Whether the step says that `name` has taken the page. */
+static inline bool wp_step_is_take(const struct wp_step *step)
+{
+    return (step->kind == WP_STEP_ACKNOWLEDGED && step->ack.rank != WP_BY_DELIVERY) ||
+           (step->kind == WP_STEP_OWNER && step->owner.kind == WP_OWNER_LATE);
+}
+
 /* Whether a timer of the page counts from the step's time. */
 static inline bool wp_step_sets_timer(const struct wp_step *step)
 {
