@@ -18,7 +18,7 @@
 SIM_CHECK(i46_climbs, "I46-climbs", "an urgent page that nobody has taken goes to a cover at its deadline");
 SIM_CHECK(i46_follows, "I46-follows", "a person's page that is opened, but not answered, follows its role");
 SIM_HAZARD(holder_overtaken, "holder-overtaken",
-    "a role's new holder does not get a person's page, because an earlier opening ends it before she is served");
+    "a role's new holder does not get a person's page of level 6, because an earlier opening ends it before she is served");
 
 /* What each person has opened, in order. The reports from `next` on are still to be sent. */
 static struct unreported {

@@ -298,7 +298,7 @@ static struct sent act_send(const char *person, const struct sent *page, struct 
 #define FORWARD(person, page, ...) ACT(person, page, WP_ACT_FORWARD, WP_MANNER_NOTE, .target = __VA_ARGS__)
 
 /* The RPC "link", as release 0.5.0 sends it. With `recalls`, it takes that message back. */
-static void link_send(const char *writer, const struct sent *page, const struct sent *recalls)
+static int link_try(const char *writer, const struct sent *page, const struct sent *recalls)
 {
     uint8_t id[WP_UUID_SIZE];
     Wp__PageAsk named = ask_of(page);
@@ -313,7 +313,25 @@ static void link_send(const char *writer, const struct sent *page, const struct 
     command.user = wp_lend_text(writer);
     command.device = wp_lend_text("phone");
     command.message = &ask;
-    assert_int_equal(apply(WP_COMMAND_LINK, &command.base), WP_OK);
+    return apply(WP_COMMAND_LINK, &command.base);
+}
+
+static void link_send(const char *writer, const struct sent *page, const struct sent *recalls)
+{
+    assert_int_equal(link_try(writer, page, recalls), WP_OK);
+}
+
+/* The RPC "forward". */
+static int old_forward(const char *user, const struct sent *page, const char *reader)
+{
+    Wp__ForwardAsk ask = WP__FORWARD_ASK__INIT;
+    Wp__CommandForward command = WP__COMMAND_FORWARD__INIT;
+    ask.id = wp_lend_bytes(page->id, WP_UUID_SIZE);
+    ask.sender = wp_lend_text(page->sender);
+    ask.person = wp_lend_text(reader);
+    command.user = wp_lend_text(user);
+    command.message = &ask;
+    return apply(WP_COMMAND_FORWARD, &command.base);
 }
 
 static void sender_ask(uint8_t type, const struct sent *page)
@@ -627,6 +645,7 @@ TEST(a_repeated_act_gets_the_same_answer_and_changes_nothing)
     assert_string_equal(recipients(), "bob");
     ACT("bob", &page, WP_ACT_DONE, .repeats = &done);
     assert_int_equal(answer->verdict, VERDICT(OVERTAKEN));
+    assert_int_equal(answer->void_reason, WP_VOID_UNREAD_TEXT);
     assert_int_equal(answer->status->number, number);
     assert_string_equal(parts_of(&page), "ann taken, bob taken");
     assert_string_equal(lane_of("bob", URGENT), "text!");
@@ -717,7 +736,7 @@ TEST(an_unseen_urgent_text_wakes_its_writer_by_the_status_alone)
 {
     const struct sent page = taken_page(URGENT);
     WRITE("ann", &page, WP_MANNER_URGENT);
-    ACT("bob", &page, WP_ACT_OPEN);
+    WRITE("bob", &page, WP_MANNER_NORMAL);
     assert_int_equal(wp_page_due_ms(page_of(&page)), UINT64_MAX);
     WRITE("ann", &page, WP_MANNER_URGENT);
     catch_up();
@@ -737,6 +756,31 @@ TEST(the_last_resort_hears_of_an_unseen_urgent_text_whose_writer_has_no_device)
     APPLY(device_remove, "ann", "phone");
     pass(URGENT_MS);
     assert_string_equal(lane_of("desk", URGENT), "notice!");
+}
+
+TEST(the_last_resort_hears_of_an_urgent_text_that_is_opened_and_not_answered)
+{
+    const struct sent page = taken_page(URGENT);
+    WRITE("ann", &page, WP_MANNER_URGENT);
+    ACT("bob", &page, WP_ACT_OPEN);
+    APPLY(device_remove, "ann", "phone");
+    pass(URGENT_MS);
+    pass(URGENT_MS);
+    assert_string_equal(lane_of("desk", URGENT), "notice!");
+}
+
+TEST(the_recall_of_an_opened_answer_has_a_deadline_that_survives_a_correction_of_the_time)
+{
+    const struct sent page = taken_page(ROUTINE);
+    const struct sent order = WRITE("bob", &page, WP_MANNER_NORMAL);
+    ACT("ann", &page, WP_ACT_OPEN);
+    link_send("bob", &page, &order);
+    time_step(HOUR_MS);
+    catch_up();
+    pass(URGENT_MS - 1);
+    assert_string_equal(lane_of("bob", URGENT), "");
+    pass(1);
+    assert_string_equal(lane_of("bob", URGENT), "status!");
 }
 
 TEST(a_deadline_survives_a_correction_of_the_time)
@@ -779,7 +823,7 @@ TEST(a_forward_queues_the_enclosures_the_missing_links_and_the_note_in_one_lane)
     assert_string_equal(parts_of(&page), "ann taken, bob relieved, cem taken");
     assert_int_equal(page_of(&page)->state, WP_PAGE_COVERED);
     assert_false(is_rung("cem"));
-    assert_true(wp_page_list_find(&page_of(&page)->list, "bob")->is_relieved);
+    assert_true(wp_page_has_passed_on(page_of(&page), "bob"));
 }
 
 TEST(an_enclosure_without_a_key_part_is_dropped_and_asked_for)
@@ -842,6 +886,18 @@ TEST(a_recalled_note_undoes_its_forward)
     ACT("cem", &page, WP_ACT_TAKE, .refusal = WP_E_NOT_FOUND);
 }
 
+TEST(a_forward_that_was_passed_on_and_a_correction_cannot_be_recalled)
+{
+    const struct sent page = taken_page(URGENT);
+    const struct sent note = FORWARD("bob", &page, "cem");
+    FORWARD("cem", &page, "dev");
+    const struct sent correction = WRITE("ann", &page, WP_MANNER_CORRECTION);
+    assert_int_equal(link_try("bob", &page, &note), WP_E_DENIED);
+    assert_int_equal(link_try("ann", &page, &correction), WP_E_DENIED);
+    assert_false(wp_trace_newest(f.machine, page.id)->links[0]->recalled);
+    assert_string_equal(parts_of(&page), "ann taken, bob taken, cem asked, dev asked");
+}
+
 static struct sent result_send(void)
 {
     static const uint8_t key[WP_ALERT_SIZE] = {7};
@@ -865,7 +921,31 @@ TEST(a_correction_reaches_a_forwards_reader_and_ends_the_status)
     assert_false(wp_page_is_live(page_of(&result)));
 }
 
+TEST(a_correction_is_owed_to_whoever_took_the_forward_and_not_to_the_forwarder)
+{
+    const struct sent result = result_send();
+    FORWARD("bob", &result, "cem");
+    assert_false(wp_page_has_passed_on(page_of(&result), "bob"));
+    ACT("cem", &result, WP_ACT_TAKE);
+    const struct sent correction = result_send();
+    assert_string_equal(wp_party_owner_awaited(&page_of(&correction)->parties), "cem");
+    assert_false(wp_party_find(&page_of(&correction)->parties, "bob")->is_awaited);
+}
+
 /* Roles. */
+
+TEST(a_new_holder_gets_a_page_that_ends_while_she_waits_for_its_resend)
+{
+    holder_set("bob");
+    const struct sent page = page_send(&ann, "%cardio", ROUTINE);
+    pass(1000);
+    person_enrol("eva", 30); /* The page has no key part for her. */
+    holder_set("eva");
+    assert_null(wp_party_contact_find(&page_of(&page)->parties, "eva", WP_CONTACT_NOTICE));
+    ACT("ann", &page, WP_ACT_DONE);
+    assert_int_equal(page_of(&page)->state, WP_PAGE_ROUTED);
+    assert_non_null(wp_party_contact_find(&page_of(&page)->parties, "eva", WP_CONTACT_NOTICE));
+}
 
 TEST(an_opened_page_follows_its_role_with_its_texts_until_it_is_answered)
 {
@@ -1004,6 +1084,161 @@ TEST(a_team_is_broadcast_to_unless_its_members_are_listed)
     assert_non_null(status_for("cem"));
 }
 
+TEST(a_member_of_a_large_team_gets_a_part_and_the_later_texts_by_acting)
+{
+    for (unsigned i = 0; i < WP_PAGE_PARTS_MAX; i++) {
+        char name[16];
+        snprintf(name, sizeof name, "nurse%u", i);
+        person_enrol(name, (uint8_t)(20 + i));
+        APPLY(members_add, "icu", NAMES(name), 1);
+    }
+    const struct sent page = page_send(&ann, "#icu", URGENT);
+    for (unsigned i = 0; i < WP_PAGE_PARTS_MAX; i++) {
+        char name[16];
+        snprintf(name, sizeof name, "nurse%u", i);
+        ACT(name, &page, WP_ACT_DECLINE);
+        assert_int_equal(answer->verdict, VERDICT(APPLIED));
+    }
+    ACT("bob", &page, WP_ACT_TAKE);
+    assert_int_equal(wp_part_find(&page_of(&page)->status, "bob")->state, WP_PART_TAKEN);
+    store("bob");
+    store("cem");
+    WRITE("ann", &page, WP_MANNER_NORMAL);
+    assert_string_equal(lane_of("bob", URGENT), "text!");
+    assert_string_equal(lane_of("cem", URGENT), "");
+}
+
+TEST(the_last_members_hide_is_a_cant)
+{
+    const struct sent page = page_send(&ann, "#icu", URGENT);
+    ACT("bob", &page, WP_ACT_HIDE);
+    assert_string_equal(lane_of("ann", URGENT), "");
+    ACT("cem", &page, WP_ACT_HIDE);
+    assert_string_equal(parts_of(&page), "ann taken, #icu declined, bob declined, cem declined");
+    assert_string_equal(lane_of("ann", URGENT), "status!");
+}
+
+/* Covers. */
+
+TEST(the_last_resort_is_the_desk_as_a_named_cover_too)
+{
+    cover_set("bob", "desk");
+    const struct sent page = page_send(&ann, "bob", STAT);
+    pass(DEADLINE_MS);
+    assert_true(wp_part_find(&page_of(&page)->status, "desk")->is_desk);
+    assert_false(wp_part_find(&page_of(&page)->status, "bob")->is_desk);
+}
+
+TEST(somebody_who_leaves_a_covering_team_reads_on_only_after_acting)
+{
+    cover_set("dev", "#icu");
+    const struct sent page = page_send(&ann, "dev", STAT);
+    pass(DEADLINE_MS);
+    ACT("bob", &page, WP_ACT_TAKE);
+    ACT("cem", &page, WP_ACT_OPEN);
+    APPLY(members_remove, "icu", NAMES("bob", "cem"), 2);
+    restart();
+    catch_up();
+    WRITE("ann", &page, WP_MANNER_NORMAL);
+    assert_string_equal(lane_of("bob", URGENT), "text!");
+    assert_string_equal(lane_of("cem", ROUTINE), "status");
+    ACT("cem", &page, WP_ACT_TAKE, .refusal = WP_E_NOT_FOUND);
+}
+
+TEST(somebody_who_rejoins_the_covering_team_of_an_open_stat_reads_again)
+{
+    cover_set("dev", "#icu");
+    const struct sent page = page_send(&ann, "dev", STAT);
+    pass(DEADLINE_MS);
+    APPLY(members_remove, "icu", NAMES("cem"), 1);
+    catch_up();
+    WRITE("ann", &page, WP_MANNER_NORMAL);
+    assert_string_equal(recipients(), "dev bob");
+    APPLY(members_add, "icu", NAMES("cem"), 1);
+    WRITE("ann", &page, WP_MANNER_NORMAL);
+    assert_string_equal(recipients(), "dev bob cem");
+}
+
+TEST(an_urgent_page_climbs_with_its_texts_at_the_last_cant_and_stops_at_a_take)
+{
+    f.limits.urgent_climbs = 1;
+    fixture_restart(&f);
+    cover_set("bob", "cem");
+    cover_set("cem", "dev");
+    const struct sent page = page_send(&ann, "bob", URGENT);
+    catch_up();
+    WRITE("ann", &page, WP_MANNER_NORMAL);
+    ACT("bob", &page, WP_ACT_DECLINE);
+    pass(0);
+    assert_string_equal(parts_of(&page), "ann taken, bob declined, cem asked");
+    assert_non_null(strstr(lane_of("cem", ROUTINE), "text!"));
+    ACT("cem", &page, WP_ACT_TAKE);
+    pass(URGENT_MS);
+    assert_string_equal(lane_of("dev", URGENT), "");
+}
+
+/* A page keeps its status. */
+
+TEST(a_request_that_bypasses_the_status_changes_nothing)
+{
+    const struct sent page = page_send(&ann, "bob", URGENT);
+    uint32_t steps = page_of(&page)->step_count;
+    assert_int_equal(old_forward("bob", &page, "cem"), WP_E_NOT_FOUND);
+    assert_int_equal(link_try("bob", &page, NULL), WP_E_NOT_FOUND);
+    assert_int_equal(old_answer(WP_COMMAND_ACKNOWLEDGE, "bob", &page), WP_E_NOT_FOUND);
+    assert_int_equal(old_answer(WP_COMMAND_DECLINE, "bob", &page), WP_E_NOT_FOUND);
+    sender_ask(WP_COMMAND_SENDER_CLOSE, &page);
+    ACT("ann", &page, WP_ACT_LEAVE, .refusal = WP_E_INVALID);
+    assert_int_equal(page_of(&page)->step_count, steps);
+    assert_int_equal(listing.state.level, 7);
+}
+
+TEST(a_full_page_refuses_a_text_and_still_takes_a_done)
+{
+    const struct sent page = taken_page(ROUTINE);
+    for (uint32_t i = 0; i < WP_PAGE_TEXTS_MAX; i++) {
+        WRITE("ann", &page, WP_MANNER_QUIET);
+    }
+    uint32_t steps = page_of(&page)->step_count;
+    ACT("bob", &page, WP_ACT_DONE, WP_MANNER_NORMAL);
+    assert_int_equal(answer->verdict, VERDICT(FULL));
+    FORWARD("bob", &page, "cem");
+    assert_int_equal(answer->verdict, VERDICT(FULL));
+    assert_int_equal(page_of(&page)->step_count, steps);
+    ACT("bob", &page, WP_ACT_DONE);
+    assert_string_equal(parts_of(&page), "ann done, bob done");
+}
+
+TEST(a_page_with_many_acts_records_only_those_that_change_something)
+{
+    const struct sent page = page_send(&ann, "bob", URGENT);
+    for (uint32_t i = 0; i < 600; i++) {
+        ACT("ann", &page, WP_ACT_OPEN);
+        assert_int_equal(answer->verdict, VERDICT(APPLIED));
+    }
+    assert_int_equal(fixture_rows(&f, WP_KEY_ACT), 512);
+    ACT("bob", &page, WP_ACT_TAKE);
+    ACT("bob", &page, WP_ACT_TAKE);
+    WRITE("ann", &page, WP_MANNER_NORMAL);
+    ACT("bob", &page, WP_ACT_OPEN);
+    assert_true(answer->status->texts[0]->is_seen);
+    ACT("bob", &page, WP_ACT_DONE);
+    assert_string_equal(parts_of(&page), "ann done, bob done");
+    assert_int_equal(fixture_rows(&f, WP_KEY_ACT), 512 + 4);
+}
+
+TEST_WITH(a_page_of_level_6_keeps_its_rules_after_the_upgrade, set_up_at_level_6, tear_down)
+{
+    const struct sent page = taken_page(URGENT);
+    fixture_upgrade(&f);
+    WRITE("ann", &page, WP_MANNER_CORRECTION, .refusal = WP_E_INVALID);
+    assert_int_equal(listing.state.level, 0);
+    WRITE("ann", &page, WP_MANNER_NORMAL);
+    ACT("bob", &page, WP_ACT_DONE, .is_blind = true);
+    assert_int_equal(answer->verdict, VERDICT(OVERTAKEN));
+    assert_int_equal(answer->void_reason, WP_VOID_NONE);
+}
+
 /* Pages without a home. */
 
 TEST_WITH(an_older_device_gets_no_status_and_makes_the_page_homeless, set_up_at_level_6, tear_down)
@@ -1033,20 +1268,13 @@ TEST_WITH(an_older_device_that_was_locked_or_new_gets_no_status, set_up_at_level
     assert_string_equal(fixture_pending(&f, mailbox("old")->number, 2, ROUTINE), "");
 }
 
-TEST(a_released_request_makes_the_page_homeless)
+TEST_WITH(a_released_request_makes_the_page_homeless, set_up_at_level_6, tear_down)
 {
     struct sent pages[5];
     for (size_t i = 0; i < 5; i++) {
         pages[i] = page_send(&ann, "bob", URGENT);
     }
-    Wp__ForwardAsk ask = WP__FORWARD_ASK__INIT;
-    Wp__CommandForward forward = WP__COMMAND_FORWARD__INIT;
-    ask.id = wp_lend_bytes(pages[0].id, WP_UUID_SIZE);
-    ask.sender = wp_lend_text("ann");
-    ask.person = wp_lend_text("cem");
-    forward.user = wp_lend_text("bob");
-    forward.message = &ask;
-    assert_int_equal(apply(WP_COMMAND_FORWARD, &forward.base), WP_OK);
+    assert_int_equal(old_forward("bob", &pages[0], "cem"), WP_OK);
     link_send("bob", &pages[1], NULL);
     assert_int_equal(old_answer(WP_COMMAND_ACKNOWLEDGE, "bob", &pages[2]), WP_OK);
     assert_int_equal(old_answer(WP_COMMAND_DECLINE, "bob", &pages[3]), WP_OK);
@@ -1057,7 +1285,8 @@ TEST(a_released_request_makes_the_page_homeless)
     assert_null(status_for("ann"));
 }
 
-TEST(a_pending_urgent_text_keeps_its_deadline_when_the_page_becomes_homeless)
+TEST_WITH(
+    a_pending_urgent_text_keeps_its_deadline_when_the_page_becomes_homeless, set_up_at_level_6, tear_down)
 {
     const struct sent page = taken_page(URGENT);
     WRITE("ann", &page, WP_MANNER_URGENT);
@@ -1067,7 +1296,7 @@ TEST(a_pending_urgent_text_keeps_its_deadline_when_the_page_becomes_homeless)
     assert_string_equal(news("ann"), "UNOPENED bob");
 }
 
-TEST(a_page_without_room_becomes_homeless)
+TEST_WITH(a_page_without_room_becomes_homeless, set_up_at_level_6, tear_down)
 {
     const struct sent texts = taken_page(ROUTINE), acts = taken_page(ROUTINE);
     const struct sent photos = page_send(&ann, "bob", STAT);

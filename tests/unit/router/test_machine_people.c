@@ -59,6 +59,15 @@ static int set_up(void **state)
     return 0;
 }
 
+/* Only a page from below level 7 takes forwards, texts and answers that are no acts. */
+static int set_up_at_level_6(void **state)
+{
+    (void)state;
+    fixture_init_old_level(&f, 6);
+    ward_start();
+    return 0;
+}
+
 TEST_FIXTURE(set_up, paging_tear_down);
 
 struct parts {
@@ -739,7 +748,8 @@ TEST(a_corrected_stat_is_owed_to_whoever_took_the_earlier_one)
     }
 }
 
-TEST(a_correction_is_not_owed_to_somebody_who_has_handed_the_page_over)
+TEST_WITH(
+    a_correction_is_not_owed_to_somebody_who_has_handed_the_page_over, set_up_at_level_6, paging_tear_down)
 {
     const struct sent first = result_send(STAT, false);
     take("bob", &first);
@@ -752,7 +762,7 @@ TEST(a_correction_is_not_owed_to_somebody_who_has_handed_the_page_over)
     assert_int_equal(queued("desk", URGENT), 0);
 }
 
-TEST(the_reader_of_an_open_stat_is_rung_and_can_end_it)
+TEST_WITH(the_reader_of_an_open_stat_is_rung_and_can_end_it, set_up_at_level_6, paging_tear_down)
 {
     const struct sent page = page_send(&ann, "bob", STAT, NAMES("desk"));
     assert_int_equal(take("cem", &page), WP_E_NOT_FOUND);
@@ -774,7 +784,8 @@ TEST(somebody_who_has_declined_is_no_longer_awaited)
     assert_string_equal(list_for("ann", &page), "bob desk?");
 }
 
-TEST(a_forward_does_not_postpone_the_escalation_and_ends_with_the_stat)
+TEST_WITH(
+    a_forward_does_not_postpone_the_escalation_and_ends_with_the_stat, set_up_at_level_6, paging_tear_down)
 {
     const struct sent page = page_send(&ann, "bob", STAT, NAMES("desk"));
     pass(DEADLINE_MS - 1000);
@@ -787,7 +798,7 @@ TEST(a_forward_does_not_postpone_the_escalation_and_ends_with_the_stat)
     assert_false(is_rung("cem"));
 }
 
-TEST(a_forward_that_is_not_taken_returns)
+TEST_WITH(a_forward_that_is_not_taken_returns, set_up_at_level_6, paging_tear_down)
 {
     const struct sent page = page_send(&ann, "bob", STAT, NOBODY);
     take("bob", &page);
@@ -804,7 +815,7 @@ TEST(a_forward_that_is_not_taken_returns)
     assert_int_equal(queued("desk", URGENT), 0);
 }
 
-TEST(a_page_that_its_closing_has_overtaken_is_still_a_systems)
+TEST_WITH(a_page_that_its_closing_has_overtaken_is_still_a_systems, set_up_at_level_6, paging_tear_down)
 {
     uint8_t id[WP_UUID_SIZE];
     Wp__RecallAsk ask = WP__RECALL_ASK__INIT;
@@ -829,7 +840,7 @@ TEST(a_page_that_its_closing_has_overtaken_is_still_a_systems)
     assert_string_equal(news("lab"), "");
 }
 
-TEST(the_senders_own_readers_hear_that_a_stat_is_overdue)
+TEST_WITH(the_senders_own_readers_hear_that_a_stat_is_overdue, set_up_at_level_6, paging_tear_down)
 {
     const struct sent page = page_send(&ann, "bob", STAT, NOBODY);
     forward("ann", "cem", &page);
@@ -846,7 +857,7 @@ TEST(the_senders_own_readers_hear_that_a_stat_is_overdue)
     assert_string_equal(news("dev"), "UNOPENED bob");
 }
 
-TEST(the_senders_own_readers_hear_that_an_urgent_page_is_late)
+TEST_WITH(the_senders_own_readers_hear_that_an_urgent_page_is_late, set_up_at_level_6, paging_tear_down)
 {
     const struct sent page = page_send(&ann, "bob", URGENT, NOBODY);
     forward("ann", "cem", &page);
@@ -873,7 +884,7 @@ TEST(a_page_that_arrived_late_keeps_its_deadline_when_the_time_is_set_forward)
     assert_string_equal(news("ann"), "UNOPENED bob");
 }
 
-TEST(a_forward_keeps_its_deadline_when_the_time_is_set_forward)
+TEST_WITH(a_forward_keeps_its_deadline_when_the_time_is_set_forward, set_up_at_level_6, paging_tear_down)
 {
     const struct sent page = page_send(&ann, "bob", STAT, NOBODY);
     take("bob", &page);
@@ -886,7 +897,7 @@ TEST(a_forward_keeps_its_deadline_when_the_time_is_set_forward)
     assert_string_equal(news("bob"), "RETURNED cem");
 }
 
-TEST(the_forward_of_a_routine_page_has_a_whole_shift)
+TEST_WITH(the_forward_of_a_routine_page_has_a_whole_shift, set_up_at_level_6, paging_tear_down)
 {
     holder_set("bob");
     const struct sent page = page_send(&ann, "%cardio", ROUTINE, NAMES("bob"));
@@ -899,7 +910,7 @@ TEST(the_forward_of_a_routine_page_has_a_whole_shift)
     assert_string_equal(news("bob"), "RETURNED cem");
 }
 
-TEST(one_take_ends_the_forwarders_other_forwards)
+TEST_WITH(one_take_ends_the_forwarders_other_forwards, set_up_at_level_6, paging_tear_down)
 {
     const struct sent page = page_send(&ann, "bob", STAT, NOBODY);
     take("bob", &page);
@@ -912,7 +923,8 @@ TEST(one_take_ends_the_forwarders_other_forwards)
     assert_false(is_rung("cem"));
 }
 
-TEST(a_forward_returns_to_the_address_if_the_forwarder_has_no_device)
+TEST_WITH(
+    a_forward_returns_to_the_address_if_the_forwarder_has_no_device, set_up_at_level_6, paging_tear_down)
 {
     holder_set("bob");
     const struct sent page = page_send(&lab, "%cardio", URGENT, EVERYBODY);
@@ -924,7 +936,7 @@ TEST(a_forward_returns_to_the_address_if_the_forwarder_has_no_device)
     assert_true(is_told("dev", "forwarded to cem, who has not taken it"));
 }
 
-TEST(a_cover_gets_the_follow_up_with_the_stat)
+TEST_WITH(a_cover_gets_the_follow_up_with_the_stat, set_up_at_level_6, paging_tear_down)
 {
     cover_set("bob", "cem");
     const struct sent page = page_send(&ann, "bob", STAT, NAMES("cem", "desk"));
@@ -944,7 +956,7 @@ TEST(a_cover_gets_the_follow_up_with_the_stat)
     assert_string_equal(got("bob", &later), "quiet text");
 }
 
-TEST(a_reader_who_lacks_a_message_is_shown_that)
+TEST_WITH(a_reader_who_lacks_a_message_is_shown_that, set_up_at_level_6, paging_tear_down)
 {
     const struct sent page = page_send(&ann, "bob", STAT, NOBODY);
     take("bob", &page);
@@ -960,7 +972,7 @@ TEST(a_reader_who_lacks_a_message_is_shown_that)
     LINK("ann", &page, .is_stale = true, .refusal = WP_E_STALE_DEVICES);
 }
 
-TEST(only_the_people_on_the_list_take_part)
+TEST_WITH(only_the_people_on_the_list_take_part, set_up_at_level_6, paging_tear_down)
 {
     APPLY(members_add, "icu", NAMES("bob", "dev"), 2);
     const struct sent page = page_send(&ann, "#icu", STAT, NOBODY);
@@ -978,7 +990,8 @@ TEST(only_the_people_on_the_list_take_part)
     assert_string_equal(list_for("dev", &page), "not-found");
 }
 
-TEST(a_member_who_is_also_the_cover_stays_on_the_list_after_leaving_the_team)
+TEST_WITH(a_member_who_is_also_the_cover_stays_on_the_list_after_leaving_the_team, set_up_at_level_6,
+    paging_tear_down)
 {
     APPLY(members_add, "icu", NAMES("bob", "dev"), 2);
     cover_set("#icu", "bob");
@@ -994,7 +1007,7 @@ TEST(a_member_who_is_also_the_cover_stays_on_the_list_after_leaving_the_team)
     assert_string_equal(got("bob", &second), "text");
 }
 
-TEST(a_follow_up_is_owed_to_the_taker)
+TEST_WITH(a_follow_up_is_owed_to_the_taker, set_up_at_level_6, paging_tear_down)
 {
     cover_set("bob", "cem");
     const struct sent page = page_send(&ann, "bob", STAT, NAMES("cem"));
@@ -1014,7 +1027,8 @@ TEST(a_follow_up_is_owed_to_the_taker)
     assert_string_equal(news("ann"), "UNOPENED cem");
 }
 
-TEST(the_desk_hears_of_an_unopened_follow_up_only_if_its_sender_has_no_phone)
+TEST_WITH(the_desk_hears_of_an_unopened_follow_up_only_if_its_sender_has_no_phone, set_up_at_level_6,
+    paging_tear_down)
 {
     const struct sent page = page_send(&ann, "bob", STAT, NOBODY);
     take("bob", &page);
@@ -1031,7 +1045,7 @@ TEST(the_desk_hears_of_an_unopened_follow_up_only_if_its_sender_has_no_phone)
     assert_true(is_told("desk", "bob has not opened a follow-up to a page from ann"));
 }
 
-TEST(the_desk_is_told_to_call_the_role_if_nobody_has_taken_its_page)
+TEST_WITH(the_desk_is_told_to_call_the_role_if_nobody_has_taken_its_page, set_up_at_level_6, paging_tear_down)
 {
     holder_set("bob");
     const struct sent page = page_send(&ann, "%cardio", URGENT, EVERYBODY);
@@ -1042,7 +1056,7 @@ TEST(the_desk_is_told_to_call_the_role_if_nobody_has_taken_its_page)
     assert_true(is_told("desk", "%cardio has not opened a follow-up to a page from ann"));
 }
 
-TEST(follow_ups_and_a_forward_can_be_due_at_once)
+TEST_WITH(follow_ups_and_a_forward_can_be_due_at_once, set_up_at_level_6, paging_tear_down)
 {
     const struct sent page = page_send(&ann, "bob", URGENT, NOBODY);
     take("bob", &page);
@@ -1054,7 +1068,7 @@ TEST(follow_ups_and_a_forward_can_be_due_at_once)
     assert_string_equal(news("ann"), "UNOPENED bob, UNOPENED bob, RETURNED cem");
 }
 
-TEST(a_follow_up_also_goes_to_the_next_holder)
+TEST_WITH(a_follow_up_also_goes_to_the_next_holder, set_up_at_level_6, paging_tear_down)
 {
     holder_set("bob");
     const struct sent page = page_send(&ann, "%cardio", STAT, EVERYBODY);
@@ -1071,7 +1085,8 @@ TEST(a_follow_up_also_goes_to_the_next_holder)
 }
 
 /* Ann fetches the list while Cem holds the role, and it passes to Dev before her follow-up arrives. */
-TEST(a_follow_up_that_was_encrypted_for_an_earlier_holder_is_refused)
+TEST_WITH(
+    a_follow_up_that_was_encrypted_for_an_earlier_holder_is_refused, set_up_at_level_6, paging_tear_down)
 {
     holder_set("bob");
     const struct sent page = page_send(&ann, "%cardio", STAT, EVERYBODY);
@@ -1087,7 +1102,7 @@ TEST(a_follow_up_that_was_encrypted_for_an_earlier_holder_is_refused)
     assert_string_equal(got("dev", &link), "text");
 }
 
-TEST(a_new_holder_hears_of_a_reply_that_has_crossed_the_follow_up)
+TEST_WITH(a_new_holder_hears_of_a_reply_that_has_crossed_the_follow_up, set_up_at_level_6, paging_tear_down)
 {
     holder_set("bob");
     const struct sent page = page_send(&ann, "%cardio", STAT, EVERYBODY);
@@ -1106,7 +1121,7 @@ TEST(a_new_holder_hears_of_a_reply_that_has_crossed_the_follow_up)
     assert_string_equal(got("cem", &passed_on), "nothing"); /* Ann's phone has sent that. */
 }
 
-TEST(only_the_holder_whom_a_follow_up_awaits_can_open_it)
+TEST_WITH(only_the_holder_whom_a_follow_up_awaits_can_open_it, set_up_at_level_6, paging_tear_down)
 {
     holder_set("bob");
     const struct sent page = page_send(&ann, "%cardio", STAT, EVERYBODY);
@@ -1130,7 +1145,7 @@ TEST(only_the_holder_whom_a_follow_up_awaits_can_open_it)
     assert_string_equal(news("ann"), "");
 }
 
-TEST(a_recalled_link_is_withdrawn_and_goes_to_nobody_else)
+TEST_WITH(a_recalled_link_is_withdrawn_and_goes_to_nobody_else, set_up_at_level_6, paging_tear_down)
 {
     cover_set("bob", "cem");
     const struct sent page = page_send(&ann, "bob", STAT, NAMES("cem"));
@@ -1143,7 +1158,7 @@ TEST(a_recalled_link_is_withdrawn_and_goes_to_nobody_else)
     assert_string_equal(got("cem", &link), "nothing");
 }
 
-TEST(the_number_and_size_of_links_are_bounded)
+TEST_WITH(the_number_and_size_of_links_are_bounded, set_up_at_level_6, paging_tear_down)
 {
     const struct sent page = page_send(&ann, "bob", STAT, NOBODY);
     for (uint32_t i = 0; i < 4; i++) {
@@ -1199,7 +1214,8 @@ static const char *reminded(void)
     return names;
 }
 
-TEST(an_opened_page_climbs_with_its_links_and_stops_before_the_last_resort)
+TEST_WITH(an_opened_page_climbs_with_its_links_and_stops_before_the_last_resort, set_up_at_level_6,
+    paging_tear_down)
 {
     climbing_start();
     const struct sent page = page_send(&ann, "bob", URGENT, NAMES("cem", "dev", "desk"));
@@ -1223,7 +1239,7 @@ TEST(an_opened_page_climbs_with_its_links_and_stops_before_the_last_resort)
     assert_int_equal(state_of(&page), WP_PAGE_ROUTED);
 }
 
-TEST(a_take_ends_the_climb_and_the_ringing)
+TEST_WITH(a_take_ends_the_climb_and_the_ringing, set_up_at_level_6, paging_tear_down)
 {
     climbing_start();
     const struct sent page = page_send(&ann, "bob", URGENT, NAMES("cem", "dev"));
@@ -1235,7 +1251,7 @@ TEST(a_take_ends_the_climb_and_the_ringing)
     assert_string_equal(got("dev", &page), "nothing");
 }
 
-TEST(a_page_climbs_at_once_when_the_last_who_is_asked_declines)
+TEST_WITH(a_page_climbs_at_once_when_the_last_who_is_asked_declines, set_up_at_level_6, paging_tear_down)
 {
     climbing_start();
     cardio_apply(ACTION(STEPS), "cem");

@@ -293,6 +293,15 @@ static int set_up_at_level_3(void **state)
     return 0;
 }
 
+/* Only a page from below level 7 takes forwards, texts and answers that are no acts. */
+static int set_up_at_level_6(void **state)
+{
+    (void)state;
+    fixture_init_old_level(&f, 6);
+    ward_start();
+    return 0;
+}
+
 TEST_FIXTURE(set_up, paging_tear_down);
 
 static struct page overdue_sent(void)
@@ -332,7 +341,7 @@ static int forward(const char *user, const struct page *page, const char *person
     return apply(WP_COMMAND_FORWARD, &command.base);
 }
 
-TEST(a_correction_follows_a_forward)
+TEST_WITH(a_correction_follows_a_forward, set_up_at_level_6, paging_tear_down)
 {
     struct page first = SENT("bob", STAT);
     assert_int_equal(forward("dev", &first, "eva", false), WP_E_NOT_FOUND);
@@ -352,7 +361,7 @@ TEST(a_correction_follows_a_forward)
     assert_string_equal(heard("dev"), "CANCELLED lab");
 }
 
-TEST(a_forward_outlasts_the_recall_of_another)
+TEST_WITH(a_forward_outlasts_the_recall_of_another, set_up_at_level_6, paging_tear_down)
 {
     struct page first = overdue_sent();
     assert_int_equal(forward("bob", &first, "dev", false), WP_OK);
@@ -363,7 +372,7 @@ TEST(a_forward_outlasts_the_recall_of_another)
     assert_string_equal(holders(&second), "bob cem dev eva");
 }
 
-TEST(a_forward_that_crosses_the_correction_brings_it)
+TEST_WITH(a_forward_that_crosses_the_correction_brings_it, set_up_at_level_6, paging_tear_down)
 {
     struct page first = SENT("bob", ROUTINE), second = SENT("bob", ROUTINE);
     assert_int_equal(forward("bob", &first, "dev", false), WP_OK);
@@ -371,7 +380,7 @@ TEST(a_forward_that_crosses_the_correction_brings_it)
     assert_string_equal(holders(&second), "bob dev");
 }
 
-TEST(no_correction_follows_a_forward_that_was_taken_back)
+TEST_WITH(no_correction_follows_a_forward_that_was_taken_back, set_up_at_level_6, paging_tear_down)
 {
     struct page first = SENT("bob", STAT);
     assert_int_equal(forward("bob", &first, "dev", false), WP_OK);

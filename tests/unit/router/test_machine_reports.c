@@ -96,10 +96,8 @@ static size_t earlier_count(const char *sender, uint64_t report, Wp__Lane lane_m
 }
 
 /* Cem covers for Bob, and Desk is the last resort. */
-static int set_up(void **state)
+static void ward_start(void)
 {
-    (void)state;
-    fixture_init(&f);
     f.limits.stat_per_minute_max = 0;
     paging_start();
     for (size_t i = 0; i < PEOPLE; i++) {
@@ -108,6 +106,22 @@ static int set_up(void **state)
     assert_int_equal(APPLY(user_add, "lab"), WP_OK);
     cover_set("bob", "cem");
     lab = (struct sender){.user = "lab", .device = "engine", .epoch = 1};
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    fixture_init(&f);
+    ward_start();
+    return 0;
+}
+
+/* Only a page from below level 7 takes forwards, texts and answers that are no acts. */
+static int set_up_at_level_6(void **state)
+{
+    (void)state;
+    fixture_init_old_level(&f, 6);
+    ward_start();
     return 0;
 }
 
@@ -141,7 +155,8 @@ static void forward(const struct report *report, bool undone)
     assert_int_equal(apply(WP_COMMAND_FORWARD, &command.base), WP_OK);
 }
 
-TEST(one_later_report_does_not_keep_somebody_on_the_list_for_the_next)
+TEST_WITH(
+    one_later_report_does_not_keep_somebody_on_the_list_for_the_next, set_up_at_level_6, paging_tear_down)
 {
     const struct report first = SENT("bob", STAT);
     forward(&first, false);
