@@ -85,9 +85,11 @@ static enum wp_call_reason report_reason(const struct wp_page_run *run, const ch
         .wakes = is_woken(page, number, person),
         .copy.has_receipts = page->list.links[number].is_recalled && wp_page_link_text(page, number)};
     /* The page may have reached the phone before the home heard of its new reader. */
-    const struct wp_page_part *part = wp_part_of(&page->status, person);
-    if (wp_page_link_is_heading(page, number) && part && wp_part_is_open(part)) {
-        wp_page_correction_call_set(page, person, &call);
+    if (wp_page_link_is_heading(page, number)) {
+        const struct wp_page_part *part = wp_part_of(&page->status, person);
+        if (part && wp_part_is_open(part)) {
+            wp_page_correction_call_set(page, person, &call);
+        }
     }
     return copy_send(run, number, person, call);
 }
