@@ -123,6 +123,9 @@ function localFormat(options: Intl.DateTimeFormatOptions): (time: number) => str
 /** The time whose UTC reading is the device's local reading of `time`. */
 export const wallClock = (time: number): number => time - new Date(time).getTimezoneOffset() * 60_000;
 
+/** In seconds. The device needs it to quote a time in a text. */
+export const utcOffset = (time: number): number => (wallClock(time) - time) / 1000;
+
 const shortDate = localFormat({ day: "numeric", month: "short" });
 const longDate = localFormat({ weekday: "short", day: "numeric", month: "short", year: "numeric" });
 let clockOffset = 0;

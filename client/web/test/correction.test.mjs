@@ -160,7 +160,7 @@ test("after a restore, a reply starts a new page, a refused text can become one,
 
   await ana.openPage("Taken by Marta Diaz (No longer tracked)");
   await ana.field.fill("Now rigors");
-  await ana.sees("This page is no longer tracked. New page to Marta Diaz");
+  await ana.sees("This page is no longer tracked. New urgent page to Marta Diaz");
   await check(ana, "untracked");
   await ana.tap("Send as a new page");
   await ana.page.locator(".page-head", { hasText: "Now rigors" }).waitFor();

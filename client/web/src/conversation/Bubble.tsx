@@ -30,13 +30,12 @@ interface Props {
   /** The screen has a text field. */
   writable: boolean;
   urgent: boolean;
-  /** It is a correction that a later one has replaced. */
-  replaced: boolean;
   act: Act;
 }
 
-export function Bubble({ message, found, follows, namesake, writable, urgent, replaced, act }: Props): VNode {
+export function Bubble({ message, found, follows, namesake, writable, urgent, act }: Props): VNode {
   const { mine, recalled, forwarded_to, correction } = message;
+  const replaced = correction && message.heading;
   const heading = correction ? undefined : message.heading;
   const item = useRef<HTMLLIElement>(null);
   usePreviewed(item, message);

@@ -42,9 +42,8 @@ interface Props extends History {
   /** Opens the chat with somebody outside the team, who does not get what is written here. */
   writeTo?: (peer: Peer) => void;
   card?: (page: Page) => VNode;
-  /** On a corrected page: the earlier headings that are not among the messages, and the key of the present one. */
+  /** On a corrected page: the earlier headings that are not among the messages. */
   dividers?: Divider[];
-  heading?: number;
   /** Sends a text that its page has refused as a new page. */
   onContinue?: (message: Message) => void;
 }
@@ -196,7 +195,6 @@ export function Timeline(props: Props): VNode {
                   namesake={hasNamesake(message)}
                   writable={onReply !== undefined}
                   urgent={props.marksUrgent === true && message.lane === "urgent" && !message.forwarded_to}
-                  replaced={message.correction === true && message.key !== props.heading}
                   act={onAction}
                 />
               )}

@@ -31,7 +31,10 @@ export interface Draft {
   problem: string;
 }
 
-export type Destination = Pick<Requests["send"][0], "to" | "team" | "as_page" | "announce" | "page" | "heading" | "quiet" | "manner">;
+export type Destination = Pick<
+  Requests["send"][0],
+  "to" | "team" | "as_page" | "announce" | "page" | "heading" | "utc_offset" | "quiet" | "manner"
+>;
 
 export const EMPTY: Draft = {
   text: "",

@@ -188,6 +188,8 @@ export interface Work {
   corrects_in_place?: boolean;
   untracked?: boolean;
   full?: boolean;
+  /** The page has not accepted a text or act of the user's. */
+  refused?: boolean;
   /** A text on this untracked or full page starts a new page to this peer. */
   continues_to?: Peer;
 }
@@ -246,8 +248,8 @@ export interface Message {
   headings?: Heading[];
   /** This reply replaced its page's heading. */
   correction?: boolean;
-  /** The earlier heading to which this reply belongs. */
-  heading?: Pick<Heading, "key" | "text">;
+  /** The earlier heading to which this reply belongs, or which it is. Without `key`, that is not on this device. */
+  heading?: { key?: number; text: string };
   /** Its writer had not seen the text of `key`, or had lost the race for the page. */
   crossed?: { note: string; key?: number };
   /** Its page has refused it, and it can be sent as a new page. */
@@ -414,10 +416,11 @@ export interface Requests {
       manner?: Manner;
       ends_draft?: true;
       reply_to?: number;
+      utc_offset?: number;
     },
     { message: Message },
   ];
-  continue: [{ key: number }, { message: Message }];
+  continue: [{ key: number; utc_offset: number }, { message: Message }];
   correct: [{ key: number; text: string; photo?: string }, { message: Message }];
   forward: [
     {
@@ -461,5 +464,5 @@ export const offers = ({ work }: Message, action: Work["actions"][number]): bool
 export const isUnread = (message: Message): boolean => message.state === "new" || message.new === true;
 
 /** Changes with a message's content, which a correction, or an authentic or a readable copy, can replace. */
-export const versionOf = ({ key, id, state, replaced, work }: Message): string =>
-  [key, id, state === "unreadable", replaced, work?.heading].join();
+export const versionOf = ({ key, id, state, replaced, headings }: Message): string =>
+  [key, id, state === "unreadable", replaced, headings?.length].join();

@@ -5,7 +5,7 @@ import { EarlierHeading } from "../conversation/Context";
 import type { Page } from "../device/api";
 import { outdatedHeading } from "./corrections";
 
-/** `onMove` gives the text or act to the present heading. */
+/** `onMove` gives the text or act to the present heading, once that is on the device. */
 export function Corrected({ page, began, onMove }: { page: Page; began?: number; onMove: () => void }): VNode | null {
   const heading = outdatedHeading(page, began);
   if (!heading) return null;
@@ -15,9 +15,11 @@ export function Corrected({ page, began, onMove }: { page: Page; began?: number;
         The page was corrected after you began. Yours stays with the old text.
         <EarlierHeading heading={heading} />
       </p>
-      <button type="button" class="button" onClick={onMove}>
-        Use the new text
-      </button>
+      {began !== page.work.heading && (
+        <button type="button" class="button" onClick={onMove}>
+          Use the new text
+        </button>
+      )}
     </div>
   );
 }

@@ -9,7 +9,7 @@ import { Quotation } from "../conversation/Quotation";
 import { isPage, type Message, type Passing, type Peer, type Person } from "../device/api";
 import { checkObstacle } from "../roles/reach";
 import { ask } from "../session";
-import { peerName, personName, senderName, visible } from "../text";
+import { peerName, personName, senderName, utcOffset, visible } from "../text";
 import { Problem, useAction } from "../ui/action";
 import { Dialog } from "../ui/Dialog";
 import { Choose } from "./Choose";
@@ -52,9 +52,15 @@ function Confirmation({
   const name = personName(target);
   const forward = (passing: Passing): void =>
     action.run(async () => {
-      const zone = { utc_offset: -60 * new Date(message.written).getTimezoneOffset() };
       const part = message.work && { as: passing, heading };
-      await ask("forward", { key: message.key, to: target.person, text: note.trim(), as_page: true, ...part, ...zone });
+      await ask("forward", {
+        key: message.key,
+        to: target.person,
+        text: note.trim(),
+        as_page: true,
+        ...part,
+        utc_offset: utcOffset(message.written),
+      });
       setNote("");
       onDone();
     });

@@ -49,7 +49,7 @@ export function ReplyPreview({ reply }: { reply: Message }): VNode {
       <EarlierHeading heading={reply.correction ? undefined : reply.heading} />
       <Status of={reply} /> {reply.caution?.code !== "written" && <Caution of={reply} />}{" "}
       <bdi class="detail">{reply.mine ? "You" : senderName(reply)}:</bdi> {reply.correction && "Corrected to "}
-      <bdi>{preview(reply)}</bdi>
+      <bdi>{reply.correction && reply.heading ? <s>{preview(reply)}</s> : preview(reply)}</bdi>
       <Crossed of={reply} />
     </span>
   );

@@ -15,7 +15,7 @@ import { type Chat, isUnread, type Manner, offers, versionOf } from "../device/a
 import { explain } from "../errors";
 import { useRecheck } from "../platform/recheck";
 import { ask, useEvents, useLoaded } from "../session";
-import { isOutdated, job } from "../text";
+import { isOutdated, job, utcOffset } from "../text";
 import { Problem, useAction } from "../ui/action";
 import { hasKeyboard, useFocus } from "../ui/focus";
 import { Icon, IconButton } from "../ui/Icon";
@@ -74,7 +74,7 @@ function Loaded(props: Props & Thread): VNode {
   const drafted = !useDraft(key, isEmpty);
   // The beginning names the patient, so it returns into view when writing begins.
   useLayoutEffect(() => void (drafted && frame.current?.scrollTo(0, 0)), [drafted]);
-  useLayoutEffect(() => frame.current?.scrollTo(0, 0), [heading]);
+  useLayoutEffect(() => frame.current?.scrollTo(0, 0), [versionOf(page)]);
 
   const counterpart = counterpartOf(page, peers);
   const callee = work.call ?? counterpart;
@@ -159,8 +159,9 @@ function Loaded(props: Props & Thread): VNode {
         chat={page.chat}
         messages={sections.replies}
         dividers={sections.dividers}
-        heading={heading}
-        onContinue={(text) => action.run(async () => show((await ask("continue", { key: text.key })).message))}
+        onContinue={(text) =>
+          action.run(async () => show((await ask("continue", { key: text.key, utc_offset: utcOffset(page.written) })).message))
+        }
         problem=""
         marksUrgent={page.lane === "routine"}
         at={at}

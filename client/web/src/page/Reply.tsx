@@ -6,7 +6,7 @@ import { FINISHING_REPLIES, isEmpty, PROMISES } from "../conversation/compose";
 import { Composer, type Send, Toggle } from "../conversation/Composer";
 import { changeDraft, useDraft } from "../conversation/drafts";
 import { isPage, type Peer } from "../device/api";
-import { distinctNames, type Phrase } from "../text";
+import { distinctNames, type Phrase, utcOffset } from "../text";
 import type { Show } from "../view";
 import { type Answer, AnswerButton, Buttons, type Delay } from "./Answers";
 import { Away } from "./Away";
@@ -43,7 +43,7 @@ export function Reply({ thread, peers, delay, onceShown, take, finish, show }: P
   const heading = useHeading(thread, delay.steady);
   const empty = useDraft(key, isEmpty);
   const chosen = useDraft(key, (draft) => draft.urgent);
-  const hasToggle = !work.chooses_manner && !work.continues_to;
+  const hasToggle = !work.chooses_manner && (!work.continues_to || page.lane === "routine");
   const urgent = hasToggle ? (chosen ?? work.starts_urgent === true) : empty && chosen === true; // The latter is a reminder.
   const simple = useDraft(key, ({ pictures, quote, scaling }) => pictures.length <= 1 && !quote && !scaling);
   const promises = useDraft(key, ({ text }) => PROMISES.includes(text));
@@ -66,8 +66,10 @@ export function Reply({ thread, peers, delay, onceShown, take, finish, show }: P
   }
 
   function audienceOf(): Phrase {
-    if (work.continues_to)
-      return [`This page is ${work.untracked ? "no longer tracked" : "full"}. New page to `, nameOf(work.continues_to), ""];
+    if (work.continues_to) {
+      const kind = urgent || page.lane !== "routine" ? "urgent page" : "page";
+      return [`This page is ${work.untracked ? "no longer tracked" : "full"}. New ${kind} to `, nameOf(work.continues_to), ""];
+    }
     const start = work.chooses_manner && asksAgain ? "Unless it is quiet, this asks again. To " : "To ";
     return [urgent ? "Urgent, to " : start, readers, list && !list.current ? " and anybody else who has this page" : ""];
   }
@@ -78,7 +80,12 @@ export function Reply({ thread, peers, delay, onceShown, take, finish, show }: P
   return (
     <Composer
       slot={key}
-      destination={{ page: key, heading: heading ?? work.heading, manner: urgent ? "urgent" : "normal" }}
+      destination={{
+        page: key,
+        heading: heading ?? work.heading,
+        utc_offset: utcOffset(page.written),
+        manner: urgent ? "urgent" : "normal",
+      }}
       audience={audienceOf()}
       placeholder={work.continues_to ? "New page" : "Reply on this page"}
       focused={false}

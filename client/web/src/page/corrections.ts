@@ -9,11 +9,8 @@ export type Divider = Heading & { before?: number };
  * section. An earlier heading that is not among the replies, such as the page's first, gets a divider.
  */
 export function byHeading({ headings = [] }: Page, replies: Message[]): { replies: Message[]; dividers: Divider[] } {
-  function sectionOf({ key, correction, heading }: Message): number {
-    const place = headings.findIndex((earlier) => earlier.key === (correction ? key : heading?.key));
-    if (place >= 0) return place;
-    return heading && !correction ? -1 : headings.length;
-  }
+  // A text whose heading is not on this device comes first, and so stands under no other.
+  const sectionOf = ({ heading }: Message): number => (heading ? headings.findIndex(({ key }) => key === heading.key) : headings.length);
   const sorted = [...replies].sort(
     (one, other) => sectionOf(one) - sectionOf(other) || Number(!!other.correction) - Number(!!one.correction),
   );
@@ -25,6 +22,7 @@ export function byHeading({ headings = [] }: Page, replies: Message[]): { replie
 
 /** The heading that the user saw when she began, if the page has been corrected since. */
 export function outdatedHeading({ headings = [], work }: Page, began?: number): Pick<Heading, "text"> | undefined {
-  if (began === undefined || work.heading === undefined || began === work.heading) return undefined;
-  return headings.find(({ key }) => key === began) ?? { text: "" };
+  const earlier = headings.find(({ key }) => key === began);
+  if (earlier || began === undefined || began === work.heading) return earlier;
+  return { text: "" };
 }

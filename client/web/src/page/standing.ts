@@ -32,8 +32,7 @@ function replyOf(page: Page): Message | undefined {
   const { last_reply: last, follow_up, work } = page;
   if (last?.mine && isTroubled(last)) return last;
   if (page.lane === "stat" && !work.needs_me) return undefined; // It would hide that somebody else has taken or finished it.
-  if (last && !last.mine && !isBareForward(last) && !last.correction && (isUnread(last) || (isAsker(page) && work.needs_me))) return last;
-  if (follow_up?.correction) return undefined; // The first line shows it.
+  if (last && !last.mine && !isBareForward(last) && (isUnread(last) || (isAsker(page) && work.needs_me))) return last;
   return !isAsker(page) && work.needs_me && !work.not_seen ? follow_up : undefined; // It may correct the bed.
 }
 
@@ -42,7 +41,7 @@ function lineOf(page: Page, peers: Peer[], reply?: Message): Standing {
   if (isTroubled(page) || work.came_back)
     return { who: (status?.failed ?? work.came_back) ? undefined : whoOf(page, peers), status: true, time };
   if (work.owes_correction) return { what: "Open the correction", time };
-  if (work.untracked) return { status: true, time };
+  if (work.untracked ?? work.refused) return { status: true, time };
   if (reply) return { reply, time: reply.written };
   if (work.not_seen && !progressOf(page) && !work.passing_on) {
     const reader = work.not_seen.by ? `${peerName(work.not_seen.by)} has not` : "Nobody has";
@@ -58,6 +57,7 @@ function lineOf(page: Page, peers: Peer[], reply?: Message): Standing {
 
 export function standingOf(page: Page, peers: Peer[]): Standing {
   const reply = page.last_reply?.crossed ? page.last_reply : replyOf(page);
-  if (reply && (reply.crossed ?? reply.heading ?? page.work.untracked)) return { ...lineOf(page, peers), below: reply };
+  if (reply && (reply.crossed ?? reply.heading ?? page.work.untracked ?? page.work.refused))
+    return { ...lineOf(page, peers), below: reply };
   return lineOf(page, peers, reply);
 }

@@ -2,7 +2,7 @@
 import type { Lane } from "../device/api";
 
 /** service-worker/notifications.ts has the words for each. */
-export type Kind = Lane | Warning | "hand-over" | "role" | "changed" | "reopen" | "ending";
+export type Kind = Lane | Warning | "hand-over" | "role" | "changed" | "refused" | "reopen" | "ending";
 type Warning = "overdue" | "delayed" | "unanswered" | "returned" | "unsent" | "unsent-page" | "failed";
 
 const isAllowed = (): boolean => "serviceWorker" in navigator && "Notification" in window && Notification.permission === "granted";

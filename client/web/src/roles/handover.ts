@@ -80,8 +80,7 @@ export function colleaguesAmong(directory: Directory[], own: Profile & { user: s
 /** The asker's last word, which the sheet shows whole, may be a typed thanks. Only the user can tell. */
 export function mayFinish(page: Page): boolean {
   const { last_reply: reply, unread = 0, work } = page;
-  const showsAll =
-    !!reply && !reply.mine && !isBareForward(reply) && !reply.correction && isPreviewWhole(reply) && unread === Number(isUnread(reply));
+  const showsAll = !!reply && !reply.mine && !isBareForward(reply) && isPreviewWhole(reply) && unread === Number(isUnread(reply));
   return work.side === "answerer" && offers(page, "finish") && showsAll;
 }
 

@@ -27,7 +27,13 @@ export function alarmsOf(overview?: Overview): Alarm[] {
   const changes = alerting(overview, "changed").map(({ key }): Alarm => ({ tone: "urgent", kind: "changed", key }));
   // A Can't comes with a text, which rings.
   const returns = overview?.pages.filter(({ work }) => work.came_back && work.came_back !== "declined" && !work.alert) ?? [];
-  return [...calls, ...changes, ...returns.map(({ key }): Alarm => ({ tone: "routine", kind: "returned", key }))];
+  const refusals = overview?.pages.filter(({ work }) => work.refused && work.alert !== "call") ?? [];
+  return [
+    ...calls,
+    ...changes,
+    ...refusals.map(({ key }): Alarm => ({ tone: "urgent", kind: "refused", key })),
+    ...returns.map(({ key }): Alarm => ({ tone: "routine", kind: "returned", key })),
+  ];
 }
 
 const isForwardTo = ({ forwarded_to = [] }: Message, user: string): boolean => forwarded_to.some(({ person }) => person === user);

@@ -41,5 +41,6 @@ export function targetOf({ kind, at, key, clockOffset = 0 }: Tapped, overview: O
   const inLane = (lane: Lane): Message | undefined => fresh.find((message) => message.lane === lane);
   const arrived = kind ? inLane(kind as Lane) : (inLane("stat") ?? inLane("urgent") ?? inLane("routine"));
   if (arrived) return found(arrived);
+  if (kind === "urgent") return { message: alerting(overview, "correction")[0], sure: false };
   return { message: kind === "stat" ? (alerting(overview, "answer")[0] ?? alerting(overview, "unseen")[0]) : undefined, sure: false };
 }

@@ -26,6 +26,7 @@ const WORDS = new Map<string, Words>([
   ["unanswered", { title: "Page not answered", body: "Nobody has taken it. Call now." }],
   ["changed", { title: "Page withdrawn or corrected", body: "Open Wardpost to see which." }],
   ["unsent", { title: "STAT not sent yet", body: "Keep Wardpost open until it is sent, or call." }],
+  ["refused", { title: "Reply not delivered", body: "Open Wardpost to see what to do." }],
   ["failed", { title: "STAT not delivered", body: "It will not arrive. Call now." }],
   ["reopen", { title: "Open Wardpost", body: "Until you do, messages may not ring on this device." }],
   ["ending", { title: "Your session ends soon", body: "Open Wardpost to hand over, or to sign in again." }],

@@ -38,6 +38,12 @@ test("a correction that the user has to open has one banner, and rings as a STAT
   assert.deepEqual([banners(owed("answer")), banners(owed())], [["answer"], ["correction"]]);
   assert.deepEqual([app.toneOf(correction, {}, owed("answer")), app.toneOf(correction, {}, owed())], ["stat", "urgent"]);
   assert.equal(app.lockedAlertsOf(overview(owed()), 0)[0].look, "warning");
+  assert.equal(app.targetOf({ kind: "urgent", at: at(10) }, overview(owed())).message.key, 6);
+});
+
+test("a refused text rings its writer once", () => {
+  const tones = (work) => app.alarmsOf(overview(incoming({ work }))).map(({ tone }) => tone);
+  assert.deepEqual([tones({ refused: true }), tones({ refused: true, alert: "call" })], [["urgent"], ["urgent"]]);
 });
 
 test("an unread follow-up is urgent even if a routine reply came after it", () => {

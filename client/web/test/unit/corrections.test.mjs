@@ -13,7 +13,7 @@ const [BED_4, BED_41] = [
 ];
 const page = incoming({ text: "Bed 14", headings: [BED_4, BED_41], work: { heading: 5 } });
 const text = (key, heading) => incoming({ key, heading });
-const correction = (key) => incoming({ key, correction: true });
+const correction = (key) => incoming({ key, correction: true, heading: page.headings.find((earlier) => earlier.key === key) });
 
 function screen(...replies) {
   const arranged = app.byHeading(page, replies);
@@ -33,7 +33,7 @@ test("every earlier heading is shown, even without a text or its correction", ()
 });
 
 test("a text whose heading is not on the device stands under no other", () => {
-  assert.deepEqual(screen(correction(3), correction(5), text(8, { key: 0, text: "" })), [8, "Bed 4", 3, 5]);
+  assert.deepEqual(screen(correction(3), correction(5), text(8, { text: "(not arrived)" })), [8, "Bed 4", 3, 5]);
 });
 
 test("a draft keeps its heading, and is outdated once the page has another", () => {
@@ -45,7 +45,7 @@ test("a draft keeps its heading, and is outdated once the page has another", () 
 });
 
 test("a corrected page has to be seen again before it is taken", () => {
-  assert.notEqual(app.versionOf(page), app.versionOf({ ...page, work: { heading: 3 } }));
+  assert.notEqual(app.versionOf(page), app.versionOf({ ...page, headings: [BED_4], work: { heading: 3 } }));
 });
 
 test("a row reports the present heading and a crossed text as displayed", () => {

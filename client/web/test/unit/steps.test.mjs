@@ -92,14 +92,13 @@ test("a row keeps its status beside a crossed text, a text of an earlier heading
     asking({}, { last_reply: reply({ heading: { key: 1, text: "Bed 4" } }) }),
     asking({}, { last_reply: reply({ crossed }), status: { code: "unanswered", failed: true } }),
     asking({}, { last_reply: outgoing({ crossed }), lane: "stat" }),
+    asking({ refused: true }, { last_reply: outgoing({ status: { code: "undelivered", failed: true } }) }),
     asking({ untracked: true, progress: { stage: "seen" } }, { last_reply: reply() }),
   ]) {
     const { reply, below, status } = line(page);
     assert.deepEqual([reply, below, status], [undefined, page.last_reply, true]);
   }
-  const correction = reply({ correction: true });
-  assert.equal(line(asked({}, { last_reply: correction, follow_up: correction })).reply, undefined);
-  assert.equal(line(asked({ owes_correction: true }, { last_reply: correction })).what, "Open the correction");
+  assert.equal(line(asked({ owes_correction: true })).what, "Open the correction");
 });
 
 test("rows keep their places while pages leave or need less, but not when work arrives", () => {
