@@ -14,13 +14,12 @@ role %medicine held by marta
   | joy:   from ana, forwarding to joy: "Forwarded to Joy."
   | joy:   from marta: "Give 10 units"
   | joy:   buttons: forward finish thank
-06:55 ana corrects page to "Bed 14 insulin" as right
+06:55 ana corrects page to "Bed 14 insulin"
   | joy's phone rings: "New message"
-  | marta's phone rings: "New message"
-06:57 marta finishes right with "Give 4 units"
+  | marta's phone rings: "Urgent message"
+06:57 marta finishes page with "Give 4 units"
   | ana's phone rings: "New message"
   | joy's phone rings: "New message"
 06:58 joy looks
-  | joy: [page] from ana for %medicine: "Bed 4 insulin" | Corrected | banner: changed
-  | joy: [right] from ana for %medicine: "Bed 14 insulin" | Done | 3 unread
+  | joy: [page] from ana for %medicine: "Bed 14 insulin" | was "Bed 4 insulin" | Done | 2 unread
   | joy:   from marta: "Give 4 units"

@@ -18,6 +18,9 @@ enum {
     WP_LIST_QUEUED_ACTS = 211, /* Pages (act_queue.h). */
 };
 
+/* Plus the key of a page: its corrections (heading.h). */
+#define WP_LIST_CORRECTIONS (INT64_C(1) << 40)
+
 /* The mark of the row that puts message `key` into a list. */
 void wp_list_mark(const struct wp_store *store, int64_t list, int64_t key, uint8_t ret_mark[WP_MARK_SIZE]);
 /* Adds message `key` to a list or removes it. Idempotent. */

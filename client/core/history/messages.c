@@ -11,6 +11,8 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/try.h"
+#include "client/core/history/crossing.h"
+#include "client/core/history/heading.h"
 #include "client/core/history/lists.h"
 #include "client/core/history/order.h"
 #include "client/core/history/page_source.h"
@@ -22,6 +24,7 @@
 #include "client/core/people/names.h"
 #include "client/core/state/effects.h"
 #include "client/core/state/fold.h"
+#include "client/core/status/correction_status.h"
 #include "client/core/status/home_status.h"
 #include "client/core/status/link_status.h"
 #include "client/core/status/proof.h"
@@ -51,6 +54,22 @@ void wp_message_mark(
     wp_store_mark(core->store, WP_TABLE_MESSAGES, wp_slice(from, strlen(from)), id, ret_mark);
 }
 
+/* The page of a correction has a new heading. Returns whether the correction is to make no sound. */
+static bool corrected_page_tell(struct wp_core *core, const Wp__HomeMessage *correction)
+{
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    bool is_silent = false;
+    const struct wp_arena outer = wp_scope_begin(core);
+    if (wp_message_get(core, correction->page_key, &row, &page) == WP_OK && page->page_key == 0) {
+        is_silent = !correction->mine && strcmp(correction->from, page->from) == 0 && wp_correction_is_silent(core, &row, page);
+        wp_effect_tell(core, 0,
+            json_pack("{s:s, s:b, s:o}", "event", "message", "quiet", true, "message", wp_message_json(core, &row, page)));
+    }
+    wp_scope_end(core, outer);
+    return is_silent;
+}
+
 static int message_tell(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message)
 {
     if (core->is_replaying) {
@@ -58,7 +77,8 @@ static int message_tell(struct wp_core *core, const struct wp_row *row, const Wp
     }
     json_t *event =
         json_pack("{s:s, s:o}", "event", "message", "message", wp_message_json(core, row, message));
-    if (wp_message_is_quiet(message, core->identity.user) ||
+    if ((wp_message_is_correction(message) && corrected_page_tell(core, message)) ||
+        wp_message_is_quiet(message, core->identity.user) ||
         (wp_row_is_unread(row) && wp_message_is_muted(core, message))) {
         json_object_set_new(event, "muted", json_true());
     }
@@ -103,6 +123,9 @@ static void pages_update(struct wp_core *core, int64_t key, const Wp__HomeMessag
 {
     if (message->page_key != 0) {
         wp_list_set(core, WP_LIST_ACTIVE_PAGES, message->page_key, true);
+    }
+    if (wp_message_is_correction(message)) {
+        wp_heading_file(core, key, message);
     }
     if (!wp_message_is_page(message)) {
         return;
@@ -386,7 +409,7 @@ int wp_message_change(
     }
     WP_TRY(message_tell(core, row, message));
     /* So has reading its page, its quotation or the muted chats. */
-    if ((message->thread || message->page_key || wp_row_is_unread(row)) && !text.data) {
+    if ((message->thread || message->page_key || wp_row_is_unread(row) || wp_message_is_page(message)) && !text.data) {
         WP_TRY(wp_core_fail(core, wp_store_get(core->store, WP_TABLE_MESSAGES, row->key, &saved)));
         row->body = saved.body;
     }
@@ -639,11 +662,16 @@ static json_t *pointer_json(ProtobufCBinaryData id, int64_t key)
 {
     char text[WP_UUID_TEXT_SIZE];
     wp_uuid_format(id.data, text);
-    json_t *out = json_pack("{s:s}", "id", text);
-    if (key != 0) {
-        json_object_set_new(out, "key", json_integer(key));
+    return json_pack("{s:s, s:I}", "id", text, "key", (json_int_t)key);
+}
+
+json_t *wp_photo_json(const Wp__HomeMessage *message)
+{
+    if (!message->photo) {
+        return NULL;
     }
-    return out;
+    return json_pack("{s:s, s:I, s:I, s:I}", "type", WP_PHOTO_TYPE, "bytes", (json_int_t)message->photo->size, "width",
+        (json_int_t)message->photo->width, "height", (json_int_t)message->photo->height);
 }
 
 /* `out` has its status already. */
@@ -655,11 +683,6 @@ static void corrections_json_add(struct wp_core *core, const Wp__HomeMessage *me
         json_object_set_new(out, "correctable", json_true());
     }
     const struct wp_arena outer = wp_scope_begin(core);
-    if (message->corrects && wp_reference_find(core, message->corrects, &row, &other) == WP_OK) {
-        json_object_set_new(out, "corrects", pointer_json(other->id, row.key));
-    } else if (message->corrects) {
-        json_object_set_new(out, "corrects", pointer_json(message->corrects->id, 0));
-    }
     json_t *status = json_object_get(out, "status");
     if (message->corrected_by != 0 && wp_message_get(core, message->corrected_by, &row, &other) == WP_OK) {
         json_object_set_new(out, "corrected_by", pointer_json(other->id, row.key));
@@ -752,12 +775,7 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
         }
         wp_scope_end(core, outer);
     }
-    if (message->photo) {
-        json_object_set_new(out, "photo",
-            json_pack("{s:s, s:I, s:I, s:I}", "type", WP_PHOTO_TYPE, "bytes",
-                (json_int_t)message->photo->size, "width", (json_int_t)message->photo->width, "height",
-                (json_int_t)message->photo->height));
-    }
+    json_object_set_new(out, "photo", wp_photo_json(message));
     wp_name_add(core, out, "from_name", message->from);
     if (message->error) {
         json_object_set_new(out, "error", json_string(wp_error_slug(message->error)));
@@ -821,6 +839,11 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
     follow_up_resolve(core, row->key, json_object_get(out, "unopened"));
     wp_refusal_json_add(core, message, out);
     corrections_json_add(core, message, out);
+    if (wp_message_is_page(message)) {
+        wp_correction_work_json_add(core, row, message, json_object_get(out, "work"));
+    }
+    wp_heading_json_add(core, row->key, message, out);
+    wp_crossing_json_add(core, message, out);
     return out;
 }
 
@@ -1003,6 +1026,5 @@ int wp_message_letter(struct wp_core *core, const struct wp_row *row, const Wp__
     ret_letter->thread = message->thread;
     ret_letter->as_page = message->as_page;
     ret_letter->is_announcement = message->is_announcement;
-    ret_letter->corrects = message->corrects;
     return message->photo ? wp_photo_attach(core, ret_outgoing, ret_letter) : WP_OK;
 }

@@ -75,6 +75,8 @@ static inline Wp__Lane wp_message_lane_for(const Wp__HomePerson *person, Wp__Lan
 }
 /* With more than WP_PEOPLE_SHOWN recipients, the result has only counts and the failed recipients. */
 json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message);
+/* The member `photo`, or NULL. */
+json_t *wp_photo_json(const Wp__HomeMessage *message);
 /* Counts in one chat, or in all if `group` is NULL. Includes messages that could not be decrypted. */
 int64_t wp_messages_unread(struct wp_core *core, const int64_t *group);
 /* Lists all recipients or, if `failed`, the first WP_PEOPLE_SHOWN who were not reached. */

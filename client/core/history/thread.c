@@ -241,6 +241,10 @@ static Wp__Thread *thread_copy(struct wp_core *core, const Wp__Thread *said)
     thread.is_escalating = said->is_escalating;
     thread.is_quiet = said->is_quiet;
     thread.is_automatic = said->is_automatic;
+    thread.is_correction = said->is_correction;
+    if (said->heading.len == WP_UUID_SIZE) {
+        thread.heading = said->heading;
+    }
     thread.quote = reference_copy(core, said->quote);
     if (thread.page && names_valid(said->people, said->n_people) &&
         names_valid(said->newcomers, said->n_newcomers)) {

@@ -6,6 +6,8 @@
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "client/core/history/crossing.h"
+#include "client/core/history/heading.h"
 #include "client/core/history/lists.h"
 #include "client/core/history/messages.h"
 #include "client/core/outbox/outbox.h"
@@ -130,7 +132,7 @@ static bool overtakes(const Wp__Act *act, const Wp__HomeAct *earlier)
            earlier->act->kind <= WP__ACT__KIND__WRITE && !earlier->was_offered;
 }
 
-static void act_complete(struct wp_core *core, const Wp__HomeMessage *page, Wp__Act *act)
+static void act_complete(struct wp_core *core, int64_t key, Wp__HomeMessage *page, Wp__Act *act)
 {
     uint8_t id[WP_UUID_SIZE];
     if (act->id.len == 0) {
@@ -142,6 +144,14 @@ static void act_complete(struct wp_core *core, const Wp__HomeMessage *page, Wp__
     act->cluster_id = core->identity.link->cluster_id;
     act->person = wp_lend_text(core->identity.user);
     act->side = (Wp__PagePart__Side)wp_page_side(core, page);
+    const ProtobufCBinaryData heading = wp_heading_seen_id(core, key, page);
+    if (heading.len > 0) { /* Whoever acts under a correction has read it, if only as the heading of a row. */
+        act->heading = wp_text_tag(heading.data);
+        wp_act_text_seen(core, page, act->heading);
+    }
+    if (wp_manner_asks((enum wp_manner)act->manner)) {
+        wp_crossing_shown_fill(core, key, act);
+    }
     act->seen = page->seen_texts;
     act->n_seen = page->n_seen_texts;
     if (page->status) {
@@ -153,7 +163,7 @@ Wp__HomeAct *wp_act_queue_add(struct wp_core *core, int64_t key, Wp__HomeMessage
 {
     const size_t size = sizeof(Wp__HomeAct *);
     Wp__HomeAct fresh = WP__HOME_ACT__INIT;
-    act_complete(core, page, &act);
+    act_complete(core, key, page, &act);
     fresh.act = wp_arena_copy(core, &act, sizeof act, 0);
     fresh.time_ms = core->now_ms;
     Wp__HomeAct *queued = wp_arena_copy(core, &fresh, sizeof fresh, 0);

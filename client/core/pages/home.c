@@ -3,12 +3,14 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "client/core/history/crossing.h"
 #include "client/core/history/lists.h"
 #include "client/core/history/messages.h"
 #include "client/core/outbox/outbox.h"
 #include "client/core/pages/relief.h"
 #include "client/core/pages/stat.h"
 #include "client/core/state/questions.h"
+#include "client/core/status/correction_status.h"
 #include "client/core/status/home_status.h"
 #include "proto/address.h"
 #include "proto/crypto/act_signature.h"
@@ -115,14 +117,22 @@ void wp_home_status_take(struct wp_core *core, int64_t key, Wp__PageStatus *stat
     struct wp_row row;
     Wp__HomeMessage *page;
     bool alerts = false;
-    if (wp_message_get(core, key, &row, &page) != WP_OK || page->page_key != 0 ||
-        !wp_home_status_merge(core, key, page, status, &alerts)) {
+    if (wp_message_get(core, key, &row, &page) != WP_OK || page->page_key != 0) {
+        return;
+    }
+    const uint32_t number = page->status ? page->status->number : 0;
+    const bool reminded = wp_correction_reminds(core, page);
+    if (!wp_home_status_merge(core, key, page, status, &alerts)) {
         return;
     }
     if (alerts) {
         wp_message_change(core, &row, page, wp_slice(NULL, 0));
     } else {
         wp_message_change_quietly(core, &row, page);
+    }
+    wp_crossing_events_send(core, key, page, number);
+    if (!reminded && wp_correction_reminds(core, page)) {
+        wp_stat_ring_again(core, key);
     }
     wp_relief_review(core, key);
 }

@@ -14,10 +14,10 @@
 #include "client/core/history/thread.h"
 #include "client/core/keys/contacts.h"
 #include "client/core/keys/shift_devices.h"
-#include "client/core/pages/correction.h"
 #include "client/core/pages/following.h"
 #include "client/core/pages/forwards.h"
 #include "client/core/pages/merge.h"
+#include "client/core/pages/replaced_page.h"
 #include "client/core/pages/stat.h"
 #include "client/core/state/questions.h"
 #include "client/core/status/proof.h"
@@ -185,7 +185,6 @@ bool wp_passed_take(struct wp_core *core, const Wp__Passed *passed, const Wp__Ho
     int64_t page = wp_thread_file(core, letter->thread, false, &message);
     wp_sequence_receive(core, letter, carrier->time_ms, &message);
     wp_report_read(core, letter, &message);
-    wp_correction_read(core, letter, &message);
     if (wp_message_is_listed(&message) || strcmp(message.addressed, core->identity.user) == 0) {
         message.addressed = wp_lend_text("");
     }
@@ -218,7 +217,7 @@ bool wp_passed_take(struct wp_core *core, const Wp__Passed *passed, const Wp__Ho
     wp_report_file(core, key, &message);
     wp_notices_replace(core, key);
     wp_following_stored(core, key, &message);
-    wp_correction_apply(core, key, &message);
+    wp_replaced_page_end(core, letter, key, &message);
     wp_stat_catch_up(core, key, wp_binary_slice(message.id));
     return true;
 }

@@ -3,12 +3,15 @@
  *
  * 1. A text that is written after this user was relieved is set aside, unless this user has written again.
  * 2. If the page has followed its role to the next holder, the page and all its texts are.
- * 3. Nothing else is: an earlier text may be news, and a text that has come as a letter has rung. */
+ * 3. Nothing else is: an earlier text may be news, and a text that has come as a letter has rung.
+ * 4. Neither is a correction, if this user has written an answer: it may be an order for the wrong patient.
+ */
 #include "client/core/pages/relief.h"
 
 #include <string.h>
 
 #include "base/error.h"
+#include "client/core/history/heading.h"
 #include "client/core/history/messages.h"
 #include "client/core/history/replies.h"
 #include "client/core/status/thread_status.h"
@@ -19,6 +22,7 @@
 struct relief {
     bool is_relieved;
     bool has_followed_role;
+    bool has_answered;
     uint32_t earlier_count;
     uint32_t earlier[WP_PAGE_TEXTS_MAX]; /* The tags of the texts from before. */
 };
@@ -53,6 +57,7 @@ static struct relief relief_get(struct wp_core *core, const Wp__HomeMessage *pag
         }
     }
     relief.is_relieved = true;
+    relief.has_answered = wp_part_has_written(status, own, true);
     relief.has_followed_role = own->is_holder && own->relieved_by == 0 && has_later_holder(status, own);
     return relief;
 }
@@ -60,6 +65,9 @@ static struct relief relief_get(struct wp_core *core, const Wp__HomeMessage *pag
 static bool covers(const struct wp_core *core, const struct relief *relief, const Wp__HomeMessage *reply)
 {
     if (!relief->is_relieved || !reply->linked || wp_message_introduces(reply, core->identity.user)) {
+        return false;
+    }
+    if (relief->has_answered && wp_message_is_correction(reply)) {
         return false;
     }
     for (uint32_t i = 0; i < relief->earlier_count && !relief->has_followed_role; i++) {

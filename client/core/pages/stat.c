@@ -19,6 +19,7 @@
 #include "client/core/pages/statement.h"
 #include "client/core/state/effects.h"
 #include "client/core/state/questions.h"
+#include "client/core/status/correction_status.h"
 #include "client/core/status/home_status.h"
 #include "client/core/status/proof.h"
 #include "client/core/status/refusal.h"
@@ -90,7 +91,7 @@ static bool is_unacknowledged(const struct wp_core *core, const Wp__HomeMessage 
     bool as_cover = wp_stat_own_role(stat) == WP__HOME_NOTICE__KIND__BY_COVER;
     bool open = as_cover ? !stat->answer : wp_stat_can_acknowledge(message);
     return (open && !stat->forwarded && !wp_stat_is_set_aside(stat)) ||
-           wp_home_work_get(core, NULL, message).is_forwarded_stat;
+           wp_home_work_get(core, NULL, message).is_forwarded_stat || wp_correction_reminds(core, message);
 }
 
 static void lists_update(struct wp_core *core, int64_t key, const Wp__HomeMessage *message)
@@ -1102,6 +1103,7 @@ static void calls_expire(struct wp_core *core)
 static void reminder_emit(struct wp_core *core, json_t *message)
 {
     json_object_del(message, "text");
+    json_object_del(message, "headings");
     json_object_del(message, "quote");
     json_object_del(message, "group");
     wp_effect_tell(core, 0, json_pack("{s:s, s:O}", "event", "remind", "stat", message));
@@ -1115,7 +1117,8 @@ void wp_stat_ring_again(struct wp_core *core, int64_t key)
         return;
     }
     bool is_awaited = wp_stat_can_acknowledge(message) && !wp_stat_is_set_aside(message->stat);
-    if (!is_awaited && !wp_home_work_get(core, NULL, message).is_forwarded_stat) {
+    if (!is_awaited && !wp_home_work_get(core, NULL, message).is_forwarded_stat &&
+        !wp_correction_reminds(core, message)) {
         return;
     }
     json_t *shown = wp_message_json(core, &row, message);

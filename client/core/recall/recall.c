@@ -17,6 +17,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/try.h"
+#include "client/core/history/heading.h"
 #include "client/core/history/messages.h"
 #include "client/core/history/order.h"
 #include "client/core/keys/contacts.h"
@@ -205,11 +206,6 @@ static bool letter_queue(
     return wp_outbox_add(core, &outgoing, &letter) == WP_OK;
 }
 
-static bool is_corrected(const Wp__HomeMessage *message)
-{
-    return message->mine && message->corrected_by != 0 && !message->recall;
-}
-
 /* Ends the message's traces, so that a STAT stops even if no letter can be encrypted. */
 static void traces_end(
     struct wp_core *core, enum wp_stat_end end, int64_t key, const Wp__HomeMessage *message)
@@ -223,7 +219,6 @@ static void traces_end(
     Wp__RecallAsk ask = WP__RECALL_ASK__INIT;
     ask.address = address;
     ask.lane = message->lane;
-    ask.is_corrected = is_corrected(message);
     ask.id = message->wire_id.len > 0 ? message->wire_id : message->id;
     wp_stat_end_queue(core, end, key, &ask);
     if (message->lane != WP__LANE__STAT) {
@@ -356,9 +351,7 @@ void wp_recall_turn(struct wp_core *core)
 
 void wp_recall_close_repeat(struct wp_core *core, int64_t key, const Wp__HomeMessage *message)
 {
-    if (is_corrected(message)) {
-        traces_end(core, WP_STAT_RECALL, key, message);
-    } else if (message->stat && message->stat->close_ms && !message->stat->close_error && !message->recall) {
+    if (message->stat && message->stat->close_ms && !message->stat->close_error && !message->recall) {
         traces_end(core, WP_STAT_CLOSE, key, message);
     }
 }
@@ -611,6 +604,10 @@ int wp_recall_request(struct wp_core *core, struct wp_request *request)
     Wp__HomeMessage *message;
     WP_TRY(own_get(core, request, &row, &message));
     bool is_new = !message->recall;
+    if (is_new && wp_message_is_correction(message) && row.state != WP__HOME_STATE__HOME_REFUSED) {
+        return WP_REFUSE(
+            request, WP_E_INVALID, "a correction cannot be recalled; correct the page again, or recall it");
+    }
     if (is_new) {
         WP_TRY(recall_check(core, request, message));
         WP_TRY(recall_begin(core, request, &row, message));

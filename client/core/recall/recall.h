@@ -9,8 +9,7 @@
 [[nodiscard]] int wp_recall_request(struct wp_core *core, struct wp_request *request);
 /* The request `close`. */
 [[nodiscard]] int wp_recall_close_request(struct wp_core *core, struct wp_request *request);
-/* The cluster has answered a copy of message `key`. If the user has closed it here, or has corrected it,
- * the copy is ended too. */
+/* The cluster has answered a copy of message `key`. If the user has closed it here, the copy is ended too. */
 void wp_recall_close_repeat(struct wp_core *core, int64_t key, const Wp__HomeMessage *message);
 /* The request `previewed`: an unread message has been on the screen, so a recall must not call it unread. */
 [[nodiscard]] int wp_recall_previewed_request(struct wp_core *core, struct wp_request *request);

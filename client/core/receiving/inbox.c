@@ -28,7 +28,6 @@
 #include "client/core/keys/released.h"
 #include "client/core/outbox/outbox.h"
 #include "client/core/outbox/reactions.h"
-#include "client/core/pages/correction.h"
 #include "client/core/pages/following.h"
 #include "client/core/pages/forwards.h"
 #include "client/core/pages/merge.h"
@@ -37,6 +36,7 @@
 #include "client/core/pages/pagers.h"
 #include "client/core/pages/passed.h"
 #include "client/core/pages/relief.h"
+#include "client/core/pages/replaced_page.h"
 #include "client/core/pages/stat.h"
 #include "client/core/pages/stat_raise.h"
 #include "client/core/pages/statement.h"
@@ -348,9 +348,6 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     }
     message.as_page = letter->as_page;
     message.is_announcement = letter->is_announcement && wp_group_id_of_chat(message.chat);
-    if (is_strong) {
-        wp_correction_read(core, letter, &message);
-    }
     int64_t page = wp_thread_file(core, is_strong ? letter->thread : NULL, in->team[0] != '\0', &message);
     wp_sequence_receive(core, letter, message.time_ms, &message);
     if (wp_message_is_listed(&message)) { /* It names the role only for older devices. */
@@ -409,7 +406,9 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
         wp_stat_stored(core, key, page, &message);
         wp_report_file(core, key, &message);
         wp_following_stored(core, key, &message);
-        wp_correction_apply(core, key, &message);
+    }
+    if (is_new && is_strong) {
+        wp_replaced_page_end(core, letter, key, &message);
     }
     bool follows_role =
         message.thread && message.thread->page && wp_address_parse(message.addressed).kind == WP_ADDRESS_ROLE;
@@ -487,7 +486,6 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
     message.reply = letter->reply;
     message.as_page = letter->as_page;
     message.is_announcement = letter->is_announcement && wp_group_id_of_chat(message.chat);
-    wp_correction_read(core, letter, &message);
     bool has_list = letter->thread && letter->thread->n_people > 0;
     int64_t page = wp_thread_file(core, letter->thread, !has_list, &message);
     message.people_known = message.people_known || has_list;
@@ -508,7 +506,7 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
     int error = wp_message_store(core, &message, state, text, letter->photo, &key);
     if ((!error || error == WP_E_EXISTS) && state == WP__HOME_STATE__HOME_SENT) {
         members_take(core, letter, key);
-        wp_correction_apply(core, key, &message);
+        wp_replaced_page_end(core, letter, key, &message);
     }
     if (!error) {
         wp_thread_add(core, page, key, &message);

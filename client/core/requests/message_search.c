@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/try.h"
+#include "client/core/history/heading.h"
 #include "client/core/history/match.h"
 #include "client/core/history/messages.h"
 #include "client/core/history/replies.h"
@@ -40,8 +41,8 @@ static bool matches(const struct search *search, size_t from)
     wp_arena_reset(&core->arena);
     WP_TRY(wp_message_get(core, key, &row, &message));
     json_t *hit = wp_message_json(core, &row, message);
-    if (message->page_key != 0 && wp_message_get(core, message->page_key, &row, &message) == WP_OK) {
-        json_object_set_new(hit, "page_text", wp_text_json(wp_excerpt(row.body)));
+    if (message->page_key != 0) {
+        json_object_set_new(hit, "page_text", wp_heading_excerpt_json(core, key, message));
     }
     json_array_append_new(search->hits, hit);
     return core->failed;

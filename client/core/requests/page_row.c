@@ -21,6 +21,8 @@ struct page_row {
     uint32_t tag_count, tags[WP_PAGE_TEXTS_MAX]; /* Of the texts that the status accounts for. */
     bool needs_user;
     struct wp_progress progress;
+    bool has_crossed; /* The last text that the home has got has crossed another, and has the next tag. */
+    uint32_t crossed_tag;
     char decliner[WP_ADDRESS_SIZE]; /* Whose reason is still to be found, or empty. */
 };
 
@@ -87,6 +89,17 @@ static void work_complete(
     page->needs_user = page->needs_user || (asks && wp_row_is_unread(row));
 }
 
+static bool is_heading(const json_t *page, int64_t key)
+{
+    const json_t *earlier = json_object_get(page, "headings");
+    for (size_t i = 0; i < json_array_size(earlier); i++) {
+        if (wp_json_number(json_array_get(earlier, i), "key") == key) {
+            return true;
+        }
+    }
+    return wp_json_number(json_object_get(page, "work"), "heading") == key;
+}
+
 static void reply_list(
     struct wp_core *core, struct page_row *page, const struct wp_row *row, const Wp__HomeMessage *reply)
 {
@@ -96,9 +109,17 @@ static void reply_list(
     if (wp_row_is_unread(row) && reply->lane == WP__LANE__URGENT && is_text) {
         json_object_set_new(out, "urgent_reply", json_true());
     }
+    if (is_heading(out, row->key)) {
+        return; /* The row has it as its text, and must not lose an unseen one to it. */
+    }
     /* An unsent last reply keeps its page on the list, which a Thanks must not. */
     bool is_last =
         !json_object_get(out, "last_reply") && !(reply->mine && wp_thread_is_thanks(reply->thread));
+    /* A crossed text was often written first. Its note quotes the other, so the row has both. */
+    if (page->has_crossed && wp_text_tag(wp_message_reference(reply).id.data) == page->crossed_tag) {
+        const json_t *status = json_object_get(json_object_get(out, "last_reply"), "status");
+        is_last = !wp_json_is(status, "code", "sending") && !wp_json_true(status, "failed");
+    }
     bool is_follow_up = wp_json_true(page->work, "open") && !json_object_get(out, "follow_up") &&
                         wp_json_is(out, "from", reply->from) && is_text && !is_automatic(reply);
     if (!is_last && !is_follow_up) {
@@ -112,6 +133,17 @@ static void reply_list(
         json_object_set(out, "follow_up", shown);
     }
     json_decref(shown);
+}
+
+static void crossed_text_find(struct page_row *page, const Wp__PageStatus *status)
+{
+    for (size_t i = 0; status && i < status->n_texts; i++) {
+        const Wp__PageText *text = status->texts[i];
+        if (wp_manner_asks((enum wp_manner)text->manner) && !text->is_recalled) {
+            page->has_crossed = text->crossed != 0 || text->lost_race;
+            page->crossed_tag = text->tag;
+        }
+    }
 }
 
 static json_t *page_read(struct wp_core *core, int64_t key, bool is_listed, json_t *unread_by_chat)
@@ -136,6 +168,7 @@ static json_t *page_read(struct wp_core *core, int64_t key, bool is_listed, json
     if (wp_json_is(page.work, "came_back", "declined") && work.home.summary.about) {
         (void)snprintf(page.decliner, sizeof page.decliner, "%s", work.home.summary.about);
     }
+    crossed_text_find(&page, message->status);
     unread_count(&page, &row, message);
     wp_replies_load(core, key, &replies);
     while (wp_reply_next(core, &replies, &row, &message)) {

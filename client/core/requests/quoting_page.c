@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/try.h"
+#include "client/core/history/heading.h"
 #include "client/core/history/messages.h"
 #include "client/core/history/photos.h"
 #include "client/core/history/replies.h"
@@ -124,6 +125,13 @@ static void texts_append(struct wp_core *core, int64_t key, json_t *string)
     json_int_t heading = wp_json_number(json_object_get(shown, "work"), "heading");
     bool is_page = wp_message_is_page(old), has_photo = json_object_get(shown, "photo") != NULL;
     append(text, "", wp_json_text(reply, "text"), "\n");
+    const json_t *earlier = json_object_get(shown, "headings");
+    const int64_t seen = wp_heading_seen(core, key, old);
+    for (size_t i = 0; wp_json_text(reply, "text")[0] && i < json_array_size(earlier); i++) {
+        if (wp_json_number(json_array_get(earlier, i), "key") == seen) {
+            append(text, "(Written about \"", wp_json_text(json_array_get(earlier, i), "text"), "\")\n");
+        }
+    }
     append(text, reader ? "Forwarded from " : "About the page from ", wp_display_name(core, old->from), ", ");
     append(text, "", written, "");
     quotation_append(text, shown);
@@ -190,7 +198,7 @@ int wp_continue_request_read(struct wp_core *core, struct wp_request *request, j
     const Wp__Thread *thread = text->thread;
     json_t *shown = wp_message_json(core, &row, text), *words = json_string("");
     if (!thread->is_automatic) {
-        append(words, "", wp_json_text(shown, "text"), "");
+        append(words, thread->is_correction ? "Correction: " : "", wp_json_text(shown, "text"), "");
         append(words, " (about \"", wp_json_text(json_object_get(shown, "heading"), "text"), "\")");
     }
     json_decref(shown);

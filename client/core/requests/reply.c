@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/try.h"
+#include "client/core/history/heading.h"
 #include "client/core/history/messages.h"
 #include "client/core/history/page_source.h"
 #include "client/core/pages/pagers.h"
@@ -296,6 +297,8 @@ static Wp__RoleReply *role_reply(struct wp_core *core, const Wp__HomeMessage *pa
     thread->is_chosen = true;
     thread->is_escalating = thread->n_newcomers > 0 && work.is_escalating;
     enum wp_manner manner = wp_manner_of(core, send, page, message);
+    thread->heading = wp_heading_seen_id(core, key, page);
+    thread->is_correction = manner == WP_MANNER_CORRECTION;
     thread->is_quiet = manner == WP_MANNER_QUIET;
     thread->is_automatic = wp_json_true(send, "automatic") || (thread->is_quiet && thread->n_newcomers > 0);
     if (page->mine && (wp_json_true(send, "instead") || wp_json_is(send, "as", "instead"))) {

@@ -10,6 +10,7 @@
 #include "base/json.h"
 #include "base/try.h"
 #include "client/core/directory/directory.h"
+#include "client/core/history/heading.h"
 #include "client/core/history/lists.h"
 #include "client/core/history/messages.h"
 #include "client/core/history/photos.h"
@@ -30,6 +31,7 @@
 #include "client/core/recall/recall.h"
 #include "client/core/receiving/direct.h"
 #include "client/core/requests/chat_requests.h"
+#include "client/core/requests/correct.h"
 #include "client/core/requests/details.h"
 #include "client/core/requests/drafts.h"
 #include "client/core/requests/duty.h"
@@ -189,7 +191,7 @@ static int message_send(struct wp_core *core, struct wp_request *request)
     message.ttl_s = outgoing.ttl_s;
     message.sealing = WP__SEALING__DEVICE;
     letter.text = wp_binary(body);
-    WP_TRY(wp_new_page_prepare(core, request, &message, &letter));
+    WP_TRY(wp_new_page_prepare(request, &message, &letter));
     int64_t page;
     WP_TRY(wp_reply_prepare(core, request, &message, &page));
     wp_sequence_stamp(core, &message);
@@ -336,25 +338,6 @@ static int do_send_all(struct wp_core *core, struct wp_request *request)
     return WP_OK;
 }
 
-/* Whoever was added to the old page may be acting on its answer, and so is added to the new one. If that is
- * refused, the old page still tells them whom to call. */
-static int do_correct(struct wp_core *core, struct wp_request *request)
-{
-    json_t *askers = wp_correction_askers(core, request);
-    int error = send_as(core, request, wp_correct_request_read, message_send);
-    json_t *key = json_object_get(json_object_get(request->out, "message"), "key");
-    for (size_t i = 0; !error && i < json_array_size(askers); i++) {
-        struct wp_request forward = {.out = json_object(),
-            .in = json_pack("{s:s, s:O, s:O}", "do", "forward", "key", key, "to", json_array_get(askers, i))};
-        wp_arena_reset(&core->arena);
-        (void)do_forward(core, &forward);
-        json_decref(forward.in);
-        json_decref(forward.out);
-    }
-    json_decref(askers);
-    return error;
-}
-
 static int do_recall(struct wp_core *core, struct wp_request *request)
 {
     struct wp_row row;
@@ -364,6 +347,24 @@ static int do_recall(struct wp_core *core, struct wp_request *request)
         wp_enclosures_presume(core, row.key, message);
     }
     return wp_recall_request(core, request);
+}
+
+/* A page that cannot be corrected in place is recalled, once the new one is stored. */
+static int do_correct(struct wp_core *core, struct wp_request *request)
+{
+    WP_TRY(send_as(core, request, wp_correct_request_read, do_send));
+    if (json_object_get(json_object_get(request->out, "message"), "page_key")) {
+        return WP_OK;
+    }
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    WP_TRY(wp_named_page_get(core, request, NULL, &row, &page));
+    struct wp_request recall = {.in = json_pack("{s:s, s:I}", "do", "recall", "key", (json_int_t)row.key), .out = json_object()};
+    int error = wp_core_fail(core, do_recall(core, &recall));
+    json_object_set(request->out, "recalled", json_object_get(recall.out, "message"));
+    json_decref(recall.in);
+    json_decref(recall.out);
+    return error;
 }
 
 static int do_page_action(struct wp_core *core, struct wp_request *request)
@@ -391,6 +392,11 @@ static int do_photo(struct wp_core *core, struct wp_request *request)
     struct wp_slice jpeg;
     json_int_t key = number_get(request, "key", 0, INT64_MAX);
     int error = wp_message_get(core, key, &row, &message); /* A queued copy can outlive its message. */
+    if (!error && wp_message_is_page(message) && !json_object_get(request->in, "heading")) {
+        key = wp_heading_present(core, key, message);
+    } else if (!error && core->request_heading != 0) {
+        key = core->request_heading;
+    }
     error = error ? error : wp_photo_load(core, key, &jpeg);
     if (error) {
         return error == WP_E_NOT_FOUND
@@ -933,7 +939,12 @@ int wp_request_do(struct wp_core *core, struct wp_request *request)
     for (unsigned i = 0; name && i < sizeof verbs / sizeof verbs[0]; i++) {
         if (strcmp(verbs[i].name, name) == 0) {
             wp_arena_reset(&core->arena);
-            return verbs[i].run(core, request);
+            int error = wp_request_heading_read(core, request);
+            if (!error) {
+                error = verbs[i].run(core, request);
+            }
+            core->request_heading = 0;
+            return error;
         }
     }
     return WP_E_VERSION;

@@ -64,6 +64,9 @@ enum wp_manner wp_manner_of(const struct wp_core *core, const json_t *send, cons
     const Wp__HomeMessage *message)
 {
     enum wp_manner stated = (enum wp_manner)word_find(send, "manner", manners, WP_MANNERS);
+    if (wp_json_is(send, "do", "correct")) {
+        return WP_MANNER_CORRECTION;
+    }
     if (message->thread->n_newcomers > 0 || wp_json_is(send, "answer", "cant") ||
         wp_json_is(send, "answer", "thank")) {
         if (stated == WP_MANNER_QUIET) {

@@ -33,7 +33,6 @@
 #include "client/core/pages/stat.h"
 #include "client/core/pages/stat_raise.h"
 #include "client/core/people/groups.h"
-#include "client/core/recall/corrected_page.h"
 #include "client/core/recall/recall.h"
 #include "client/core/sending/held_parts.h"
 #include "client/core/sending/holder.h"
@@ -1018,7 +1017,6 @@ void wp_outbox_published(struct wp_core *core, const struct wp_connection_event 
     error = error ? error : wp_outbox_remove(core, entry);
     error = error ? error : wp_order_sent(core, outgoing, letter);
     if (!error) {
-        wp_correction_accepted(core, outgoing, letter);
         copy_send(core, outgoing, letter, WP_OK);
     }
 }

@@ -8,7 +8,6 @@
 #include "base/error.h"
 #include "client/core/keys/contacts.h"
 #include "client/core/pages/copies.h"
-#include "client/core/pages/correction.h"
 #include "client/core/pages/tracking.h"
 #include "client/core/sending/held_parts.h"
 #include "client/core/history/messages.h"
@@ -313,7 +312,6 @@ int wp_letter_pack(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const
     if (outgoing->passes && wp_copy_fill(core, outgoing, &sent) != WP_OK) {
         return core->failed;
     }
-    wp_correction_fill(core, &sent);
     struct wp_held_sealer sealer = {0};
     bool for_history = has_mailbox_key(recipients);
     if (recipients->held || for_history) {

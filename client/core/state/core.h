@@ -259,6 +259,7 @@ struct wp_core {
     bool prekeys_accepted;        /* The cluster has confirmed the last upload. */
     uint32_t feature_level;       /* Of the cluster, as last heard; 0: unknown. */
     bool is_cluster_too_old;      /* It has named a feature level that this release does not serve at. */
+    int64_t request_heading;      /* That the request at hand states (history/heading.h); 0: none. */
     bool acknowledgements_asked;  /* No stored acknowledgement needs a new RPC now. */
     bool restore_checked;         /* Neither does restore_check.c. */
     struct wp_buffer recalls_due; /* Keys of recalled messages to look at when the turn ends. */

@@ -227,7 +227,8 @@ static json_t *note_json(
         return json_string("call");
     }
     json_t *note = waiting_note(core, summary);
-    if (note || !work->home.unseen.writer || !work->is_open) {
+    if (note || !work->home.unseen.writer || !work->is_open ||
+        work->home.summary.headline == WP_HEADLINE_CORRECTION) {
         return note;
     }
     return json_string(work->home.unseen.is_recalled ? "Recall not seen yet" : "Not seen yet");

@@ -20,6 +20,9 @@ bool wp_page_has_unsent_act(const Wp__HomeMessage *page)
 {
     for (size_t i = 0; i < page->n_acts; i++) {
         Wp__Act__Kind kind = page->acts[i]->act->kind;
+        if (page->acts[i]->act->manner == WP__ACT__MANNER__CORRECTION) {
+            return true;
+        }
         if (kind > WP__ACT__KIND__WRITE && kind < WP__ACT__KIND__HIDE && kind != WP__ACT__KIND__THANK) {
             return true;
         }

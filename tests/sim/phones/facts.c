@@ -224,12 +224,6 @@ void sim_post_withdraw(struct sim_post *post)
     }
 }
 
-void sim_post_correct(struct sim_post *page, struct sim_post *correction)
-{
-    page->correction = correction;
-    named_extend();
-}
-
 void sim_response_note(const struct sim_post *page, uint32_t person)
 {
     for (struct sim_post *post = posts; post < posts + post_count; post++) {
@@ -255,6 +249,12 @@ struct sim_post *sim_post_labelled(const char *label)
     return NULL;
 }
 
+const char *sim_message_first_text(const json_t *message)
+{
+    const json_t *first = json_array_get(json_object_get(message, "headings"), 0);
+    return wp_json_text(first ? first : message, "text");
+}
+
 struct sim_post *sim_post_of(const json_t *message)
 {
     for (uint32_t i = 0; i < post_count; i++) {
@@ -264,7 +264,7 @@ struct sim_post *sim_post_of(const json_t *message)
     }
     /* A page that is sent again has a new ID, and a system's may arrive before its sender knows the ID. */
     for (uint32_t i = post_count; i-- > 0;) {
-        if (posts[i].text[0] && wp_json_is(message, "text", posts[i].text) &&
+        if (posts[i].text[0] && strcmp(sim_message_first_text(message), posts[i].text) == 0 &&
             wp_json_is(message, "from", posts[i].writer)) {
             return &posts[i];
         }

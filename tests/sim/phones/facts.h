@@ -67,7 +67,6 @@ uint32_t sim_person_bit(const char *name);
 /* Copies a post, which then lives until the run ends. A NULL `page` makes it a first post. */
 struct sim_post *sim_post_add(const struct sim_post *post);
 void sim_post_withdraw(struct sim_post *post);
-void sim_post_correct(struct sim_post *page, struct sim_post *correction);
 /* The person answers, takes or finishes the page. */
 void sim_response_note(const struct sim_post *page, uint32_t person);
 /* Iterates in the order of writing; begin with NULL. */
@@ -76,6 +75,8 @@ struct sim_post *sim_post_next(const struct sim_post *post);
 struct sim_post *sim_post_labelled(const char *label);
 /* The post that a message of a device (docs/reference/agent-messages.md) is, or is a notice of. */
 struct sim_post *sim_post_of(const json_t *message);
+/* The message's text before any correction. */
+const char *sim_message_first_text(const json_t *message);
 /* The first page of the series of corrections that `post` belongs to. */
 const struct sim_post *sim_post_origin(const struct sim_post *post);
 

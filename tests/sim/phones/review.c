@@ -285,25 +285,6 @@ static void thread_judge(const struct sim_views *views)
     }
 }
 
-/* Those of `people` whose newest version of the page tells them whom to call about its correction. */
-static uint32_t told_to_call(const struct sim_post *page, uint32_t people)
-{
-    uint32_t told = 0;
-    for (const struct sim_post *version = page; version->correction; version = version->correction) {
-        struct sim_views views;
-        sim_views_fill(&views, version);
-        for (uint32_t rest = people & sim_views_readers(&views, version); rest; rest &= rest - 1) {
-            const json_t *status = json_object_get(sim_views_post(&views, rest & -rest, version), "status");
-            told &= ~(rest & -rest);
-            if (wp_json_is(status, "code", "corrected") && json_object_get(status, "note")) {
-                told |= rest & -rest;
-            }
-        }
-        sim_views_free(&views);
-    }
-    return told;
-}
-
 static void correction_judge(const struct sim_views *views)
 {
     const struct sim_post *page = views->page;
@@ -318,17 +299,6 @@ static void correction_judge(const struct sim_views *views)
     struct sim_views later;
     sim_views_fill(&later, latest);
     uint32_t lacking = readers & ~sim_views_readers(&later, latest);
-    /* Somebody other than the addressee of a person's page may be told whom to call instead. */
-    uint32_t addressee = page->to[0] == '@' ? sim_person_bit(page->to) : 0;
-    if (!page->is_from_system && lacking) {
-        lacking &= ~told_to_call(page, lacking & ~addressee);
-    }
-    /* Somebody who signs out may choose to discard what she has not sent. Her page is then not corrected. */
-    uint32_t writer = sim_person_bit(page->writer);
-    if (!page->is_from_system && !(writer & sim_views_steady(&later, latest)) &&
-        !sim_views_readers(&later, latest)) {
-        lacking = 0;
-    }
     bool have_notices = is_only_noticed(&later, lacking);
     sim_views_free(&later);
     const json_t *shown = sim_views_post(views, lacking, page);

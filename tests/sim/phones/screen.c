@@ -109,6 +109,9 @@ static void parties_append(struct line *line, const json_t *message)
     } else if (!is_mine && is_page && chat[0] == '#') {
         line_append(line, " for %s", chat_name(message));
     }
+    if (wp_json_true(message, "correction")) {
+        line_append(line, ", correcting");
+    }
     if (forwarded_to) {
         line_append(line, ", forwarding to %s", wp_json_text(forwarded_to, "person"));
     }
@@ -131,6 +134,16 @@ static void text_append(struct line *line, const json_t *message)
     }
     if (json_object_get(message, "photo")) {
         line_append(line, " with a photo");
+    }
+    for (size_t i = 0; i < wp_json_count(message, "headings"); i++) {
+        line_append(line, " | was \"%s\"",
+            wp_json_text(json_array_get(json_object_get(message, "headings"), i), "text"));
+    }
+    if (json_object_get(message, "heading") && !wp_json_true(message, "correction")) {
+        line_append(line, " | about \"%s\"", wp_json_text(json_object_get(message, "heading"), "text"));
+    }
+    if (json_object_get(message, "crossed")) {
+        line_append(line, " | %s", wp_json_text(json_object_get(message, "crossed"), "note"));
     }
 }
 
@@ -160,6 +173,8 @@ static void standing_append(struct line *line, const json_t *message)
     }
     if (alert) {
         line_append(line, " | banner: %s", alert);
+    } else if (wp_json_true(json_object_get(message, "work"), "owes_correction")) {
+        line_append(line, " | banner: correction");
     }
 }
 
@@ -272,7 +287,8 @@ void sim_screen_open_work(struct sim_phone *phone)
     }
 }
 
-/* As in the app's row: the latest follow-up, and the last reply if it is unread or has not arrived. */
+/* As in the app's row: the latest follow-up, and the last reply if it is unread, has not arrived or has
+ * crossed another. */
 static void row_print(const struct sim_phone *phone, const json_t *page)
 {
     const json_t *follow_up = json_object_get(page, "follow_up");
@@ -283,7 +299,7 @@ static void row_print(const struct sim_phone *phone, const json_t *page)
         message_print(phone->name, "  ", follow_up);
     }
     bool needs_notice = wp_json_is(last, "state", "new") || wp_json_is(status, "code", "sending") ||
-                        wp_json_is(status, "code", "undelivered");
+                        wp_json_is(status, "code", "undelivered") || json_object_get(last, "crossed");
     if (needs_notice && wp_json_number(last, "key") != wp_json_number(follow_up, "key")) {
         message_print(phone->name, "  ", last);
     }

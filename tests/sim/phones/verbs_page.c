@@ -326,19 +326,17 @@ static void page_forward(const struct sim_step *step)
 
 static void page_correct(const struct sim_step *step)
 {
-    struct sim_post draft = {0};
-    field_copy(draft.to, sizeof draft.to, step->post->to);
-    field_copy(draft.lane, sizeof draft.lane, step->post->lane);
-    draft.named = step->post->named;
+    struct sim_post draft = {0}, *page = step->post->page;
+    field_copy(draft.to, sizeof draft.to, page->to);
+    field_copy(draft.lane, sizeof draft.lane, page->lane);
     json_t *found = page_open(step);
     if (sim_work_is(json_object_get(found, "page"), "corrects_in_place")) {
         draft = text_draft(step, found);
         draft.kind = SIM_POST_HEADING;
         post_write(step, draft, "correct", json_pack("{s:I}", "key", key_of(found)));
     } else if (found) {
-        sim_post_correct(
-            step->post, post_write(step, draft, "correct", json_pack("{s:I}", "key", key_of(found))));
-        sim_transcript_about(sim_post_origin(step->post));
+        sim_post_withdraw(page);
+        post_write(step, draft, "correct", json_pack("{s:I}", "key", key_of(found)));
     }
     page_close(step, found);
 }

@@ -65,7 +65,7 @@ uint32_t sim_views_readers(const struct sim_views *views, const struct sim_post 
         const json_t *message = sim_screen_post(views->of[i].found, post);
         /* The cluster adds a line to a fallback's page, and a device words a forward that has no note. */
         if (message && !json_object_get(message, "notice") &&
-            strncmp(wp_json_text(message, "text"), post->text, strlen(post->text)) == 0) {
+            strncmp(sim_message_first_text(message), post->text, strlen(post->text)) == 0) {
             holders |= sim_person_bit(views->of[i].phone->user);
         }
     }

@@ -256,8 +256,7 @@ export interface Message {
   can_continue?: boolean;
   /** When a page that was raised again after a restore was first sent. */
   first_sent?: number;
-  /** These link the two pages of a correction that release 0.6.0 sent. */
-  corrects?: object;
+  /** The page with which release 0.6.0 has corrected this one. */
   corrected_by?: { key?: number };
   forwarded_to?: Person[];
   passed_by?: Person;

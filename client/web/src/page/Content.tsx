@@ -17,7 +17,7 @@ export function Content({ page, about }: { page: Page; about: string }): VNode {
   const element = useRef<HTMLDivElement>(null);
   usePreviewed(element, page);
   const time = page.caution?.code !== "written" && moment(page.written); // That caution has the time.
-  const marks = [page.corrects && "Corrects an earlier page", ...labelsOf(page), page.changed && "Safety number changed"];
+  const marks = [...labelsOf(page), page.changed && "Safety number changed"];
   const facts = [time, about, originOf(page), ...marks];
   return (
     <>
