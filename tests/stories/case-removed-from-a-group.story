@@ -20,11 +20,12 @@ ana removes joy from the group Ward7
 joy opens lift
   | joy: [lift] urgent from ana for Ward7: "Bed 2 is on the floor" | Taken by you
   | joy:   urgent from ana: "He is bleeding"
-  | joy:   buttons: forward hide
+  | joy:   buttons: forward finish
 joy finishes lift with "He is back in bed"
-  | joy: [lift] has no button "finish"
+  | ana's phone rings: "Urgent message"
 kim opens lift
   | kim: [lift] urgent from ana for Ward7: "Bed 2 is on the floor" | Waiting for the group
 ana looks
-  | ana: [lift] urgent to Ward7: "Bed 2 is on the floor" | Taken by Joy
+  | ana: [lift] urgent to Ward7: "Bed 2 is on the floor" | Done | 1 unread
   | ana:   urgent from you: "He is bleeding" | Read
+  | ana:   urgent from joy: "He is back in bed"

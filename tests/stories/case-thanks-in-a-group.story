@@ -13,7 +13,7 @@ kim reads Ward7
   | kim's phone rings: "Urgent message"
 kim opens lift
   | kim: [lift] urgent from ana for Ward7: "Bed 2 is on the floor" | Waiting for the group
-  | kim:   buttons: take cant finish hide
+  | kim:   buttons: take cant forward finish hide
 joy finishes lift with "She is back in bed"
   | ana's phone rings: "Urgent message"
 kim opens lift

@@ -47,7 +47,6 @@ static Wp__HomeGroup *group_ensure(struct wp_core *core, const char *id)
     return group;
 }
 
-/* Only a member can answer a group's page, or hears what becomes of it. */
 static void pages_mark(struct wp_core *core, const char *chat, bool is_out)
 {
     struct wp_scan scan = wp_list_scan(WP_LIST_PAGES);

@@ -9,14 +9,12 @@
 #include "client/core/outbox/act_queue.h"
 #include "client/core/pages/home.h"
 #include "client/core/pages/stat.h"
-#include "client/core/people/groups.h"
 #include "client/core/recall/recall.h"
 #include "client/core/requests/reply.h"
 #include "client/core/status/home_status.h"
 #include "client/core/status/refusal.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/status.h"
-#include "proto/group_id.h"
 
 struct page {
     struct wp_row row;
@@ -235,9 +233,7 @@ int wp_page_action_begin(struct wp_core *core, struct wp_request *request, json_
     WP_TRY(page_get(core, request, &page));
     const struct wp_work *work = &page.work;
     const Wp__HomeStat *stat = page.message->stat;
-    const char *chat = page.message->chat;
-    if (page.has_home && !asks(request, "hide") && wp_group_id_of_chat(chat) &&
-        wp_groups_is_out(wp_groups_find(core, wp_address_parse_chat(chat).name))) {
+    if (work->is_shut_out && !asks(request, "hide")) {
         return WP_REFUSE(request, WP_E_UNKNOWN_RECIPIENT, "you are not in this group");
     }
     if (asks(request, "cant") || asks(request, "decline")) {
@@ -257,10 +253,6 @@ int wp_page_action_begin(struct wp_core *core, struct wp_request *request, json_
     if (asks(request, "hide") && work->is_open) {
         if (!work->can_hide) {
             return WP_REFUSE(request, WP_E_INVALID, "this page is yours to answer, so it cannot be hidden");
-        }
-        if (page.message->is_from_former_group && page.has_home && wp_stat_ensure(core, page.message)) {
-            page.message->stat->dismissed = true; /* The home would refuse the act. */
-            return wp_message_change_quietly(core, &page.row, page.message);
         }
         if (!work->home.summary.can_hide) { /* The home would void the act. */
             return wp_page_put_away(core, &page.row, page.message, false);

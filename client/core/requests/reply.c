@@ -293,6 +293,9 @@ static Wp__RoleReply *role_reply(struct wp_core *core, const Wp__HomeMessage *pa
     WP_TRY(wp_message_get(core, key, &row, &page));
     WP_TRY(wp_text_room_check(request, page));
     wp_work_get(core, &row, page, &work);
+    if (work.is_shut_out) {
+        return WP_REFUSE(request, WP_E_UNKNOWN_RECIPIENT, "you are not in this group");
+    }
     message->page_key = key;
     thread->is_chosen = true;
     thread->is_escalating = thread->n_newcomers > 0 && work.is_escalating;

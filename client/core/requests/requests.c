@@ -97,7 +97,8 @@ static int send_read(struct wp_core *core, struct wp_request *request, Wp__HomeO
     if (to && strcmp(to, core->identity.user) == 0) {
         return WP_REFUSE(request, WP_E_INVALID, "%s", "you cannot send a message to yourself");
     }
-    if (team && wp_group_id_valid(team) && wp_groups_is_out(wp_groups_find(core, team))) {
+    if (team && !json_object_get(request->in, "page") && wp_group_id_valid(team) &&
+        wp_groups_is_out(wp_groups_find(core, team))) {
         return WP_REFUSE(request, WP_E_UNKNOWN_RECIPIENT, "%s", "you are not in this group");
     }
     outgoing->to = wp_text_copy(core, team ? team : to);

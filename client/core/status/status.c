@@ -116,24 +116,17 @@ static enum wp_status_code delivery_of(
     return code == WP_CODE_SENT && *ret_reached > 0 ? WP_CODE_DELIVERED : code;
 }
 
-/* The group refuses a former member's acts. Others rely on what they have taken or sent, so that stays listed
- * until they hide it. */
-static void former_member_limit(const Wp__HomeMessage *page, struct wp_work *work)
-{
-    bool is_own = page->mine || work->home.part.has_taken;
-    if (!is_own || wp_stat_of(page)->dismissed) {
-        work->is_open = work->is_escalating = work->home.summary.needs_person = false;
-    }
-    work->can_take = work->can_decline = work->can_finish = work->home.summary.can_thank = false;
-    work->can_hide = work->is_open;
-}
-
 void wp_work_get(const struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *page,
     struct wp_work *ret_work)
 {
     struct wp_work work = wp_home_work_get(core, row, page);
-    if (page->is_from_former_group && wp_page_has_home(page)) {
-        former_member_limit(page, &work);
+    /* The home refuses the acts of a group's former member, unless the page is theirs by name. */
+    work.is_shut_out =
+        page->is_from_former_group && !page->mine && !work.home.part.has_taken && work.home.part.turn == 0;
+    if (work.is_shut_out) {
+        work.is_open = work.is_escalating = work.home.summary.needs_person = work.home.summary.can_thank =
+            false;
+        work.can_take = work.can_decline = work.can_finish = work.can_forward = work.can_hide = false;
     }
     work.is_open = work.is_open || wp_refusal_needs_user(page);
     *ret_work = work;

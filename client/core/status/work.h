@@ -62,6 +62,7 @@ struct wp_work {
     bool was_taken;
     bool is_own; /* This user has taken the page or was forwarded it, and has not finished. */
     bool is_withdrawn;
+    bool is_shut_out;   /* This user has left the page's group, and with it the page. */
     bool is_escalating; /* It is a STAT for which the cluster still looks for a taker. */
     bool is_finished;
     bool is_open; /* It belongs on this user's list. */
