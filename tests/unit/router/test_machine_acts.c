@@ -1171,7 +1171,7 @@ TEST(an_urgent_page_climbs_with_its_texts_at_the_last_cant_and_stops_at_a_take)
     ACT("bob", &page, WP_ACT_DECLINE);
     pass(0);
     assert_string_equal(parts_of(&page), "ann taken, bob declined, cem asked");
-    assert_string_equal(lane_of("cem", ROUTINE), "text! status");
+    assert_string_equal(lane_of("cem", ROUTINE), "text status");
     ACT("cem", &page, WP_ACT_TAKE);
     pass(URGENT_MS);
     assert_string_equal(lane_of("dev", URGENT), "");

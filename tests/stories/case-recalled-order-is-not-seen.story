@@ -1,0 +1,20 @@
+# Ana may be giving the insulin, so the recall of the order has the deadline of an Urgent text.
+staff ana marta
+
+02:00 ana pages marta routinely "Bed 5: glucose 22" as glucose
+  | marta's phone rings: "New message"
+02:01 marta finishes glucose with "Give 40 units" as order
+  | ana's phone rings: "New message"
+02:02 ana thanks for glucose
+02:03 marta withdraws order
+  | ana's phone rings: "New message"
+  | marta's phone rings: "Urgent message not answered"
+02:20 marta triages
+  | marta: needs me: [glucose] | Waiting for you (Recall not seen by Ana: call) | banner: call | red
+ana opens glucose
+  | ana: [glucose] to marta: "Bed 5: glucose 22" | Waiting for Marta
+  | ana:   [order] from marta | Withdrawn
+  | ana:   from you: "Thanks" | Sent
+  | ana:   buttons: forward finish thank
+marta triages
+  | marta: needs me: [glucose] | Waiting for you
