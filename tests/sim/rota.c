@@ -543,7 +543,7 @@ static void team_round_note(const struct wp_machine *machine, const struct wp_pa
 static void holders_note(const struct wp_machine *machine, struct sent *sent, const struct wp_page *page,
     const struct wp_step *step)
 {
-    if (step->kind == WP_STEP_ADDED && wp_page_open(page->state) && !page->head.rules->keeps_status) {
+    if (step->kind == WP_STEP_ADDED && wp_page_open(page->state)) {
         sent->added |= sim_ward_bit(step->name);
     }
     for (int place = 0; step->kind == WP_STEP_ROUTED && place < SIM_WARD_NURSES; place++) {

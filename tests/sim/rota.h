@@ -13,7 +13,7 @@ char *sim_rota_choose(void);
 void sim_rota_step(bool calm);
 /* After each entry that a replica has applied. */
 void sim_rota_look(const struct wp_machine *machine);
-/* Whether the nurse's shard ended this page of level 6 between making her its holder and serving her. */
+/* Whether the nurse's shard ended this page below STAT between making her its holder and serving her. */
 bool sim_rota_end_overtook(const uint8_t *id, int place);
 /* Whether this message to a role has gone to a team, as one of the role's steps. */
 bool sim_rota_reached_team(const uint8_t *id);
