@@ -28,6 +28,13 @@ def test_a_photo_reaches_devices_and_teams_and_can_be_saved(playground, people, 
     assert "no photo 99" in terminal.wardpost("photo", "99", tmp_path / "other.jpg", check=66).stderr
 
 
+def photos_on(doctor, page):
+    if not doctor.ask("search", text="ECG strips")["messages"]:
+        return 0
+    shown = doctor.ask("page", id=page)
+    return sum("photo" in message for message in [shown["page"], *shown["replies"]])
+
+
 def test_a_roles_new_holder_gets_every_photo_after_a_restart(playground, people):
     maya, omar, priya = people("maya"), people("omar"), people("priya")
     playground.ctl("role", "add", "cardio")
@@ -37,17 +44,33 @@ def test_a_roles_new_holder_gets_every_photo_after_a_restart(playground, people)
     page = maya.send("%cardio", "Bed 9: ECG strips", lane="urgent", photo=PHOTO)["id"]
     for _ in range(7):
         maya.ask("send", page=page, text="", photo=PHOTO, manner="normal")
-
-    def has_all(doctor):
-        if not doctor.ask("search", text="ECG strips")["messages"]:
-            return False
-        shown = doctor.ask("page", id=page)
-        return sum("photo" in message for message in [shown["page"], *shown["replies"]]) == 8
-
-    wait_until(lambda: has_all(omar), 60, "the first holder's photos")
+    wait_until(lambda: photos_on(omar, page) == 8, 60, "the first holder's photos")
     for agent in maya, omar:  # Only the cluster can pass the photos on.
         agent.stop()
     playground.restart("router-1")
     playground.await_ready()
     playground.ctl("role", "assign", "cardio", "priya", "--until", "2h")
-    wait_until(lambda: has_all(priya), 60, "the new holder's photos")
+    wait_until(lambda: photos_on(priya, page) == 8, 60, "the new holder's photos")
+
+
+def test_photos_that_do_not_fit_into_one_act_follow_a_forward(people):
+    maya, omar, priya = people("maya"), people("omar"), people("priya")
+    page = maya.send("omar", "Bed 9: ECG strips", lane="urgent", photo=PHOTO)["id"]
+    for _ in range(2):
+        maya.ask("send", page=page, text="", photo=PHOTO, manner="normal")
+    wait_until(lambda: photos_on(omar, page) == 3, 60, "the photos")
+    omar.ask("forward", id=page, to="priya", text="Yours")
+    wait_until(lambda: photos_on(priya, page) == 3, 60, "the forwarded photos")
+
+
+def test_a_photo_on_a_page_with_a_photo_asks_the_new_holder(playground, people):
+    maya, omar, priya = people("maya"), people("omar"), people("priya")
+    playground.ctl("role", "add", "cardio")
+    playground.ctl("role", "assign", "cardio", "omar", "--until", "2h")
+    page = maya.send("%cardio", "Bed 9: ECG strips", lane="urgent", photo=PHOTO)["id"]
+    wait_until(lambda: photos_on(omar, page) == 1, 60, "the page")
+    omar.ask("finish", id=page, text="Normal")
+    wait_until(lambda: maya.ask("page", id=page)["replies"], 60, "the answer")
+    playground.ctl("role", "assign", "cardio", "priya", "--until", "2h")
+    maya.ask("send", page=page, text="And this one?", photo=PHOTO, manner="normal")
+    wait_until(lambda: photos_on(priya, page) == 2, 60, "both photos")

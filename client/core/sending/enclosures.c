@@ -2,6 +2,7 @@
 
 #include <sodium.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/error.h"
 #include "client/core/history/messages.h"
@@ -16,8 +17,9 @@
 
 #define ENCLOSURES_MAX 128U
 #define CONTENTS_MAX (1 + WP_THREAD_MESSAGES_MAX + WP_LATER_REPORTS_MAX)
-/* Besides the page. What does not fit follows when the cluster asks for it (pages/wanted.h). */
-#define BYTES_MAX 400000U
+/* Of the act's text and its enclosures, which leaves room for key parts in a gateway's 512 KiB. What does not
+ * fit follows when the cluster asks for it (pages/wanted.h). */
+#define BYTES_MAX 460000U
 #define OVERHEAD_BYTES 2048U /* Of one enclosure, at most. */
 
 /* The messages of a page in the order in which they are delivered. */
@@ -91,7 +93,7 @@ static ProtobufCBinaryData id_derive(struct wp_core *core, const Wp__HomeAct *qu
 }
 
 static Wp__Enclosure *enclosure_make(struct wp_core *core, const struct wp_link_text *link,
-    const Wp__HomeAct *queued, int64_t key, uint64_t written_ms)
+    const Wp__HomeAct *queued, int64_t key, uint64_t written_ms, bool has_text)
 {
     Wp__HomeOutgoing source = WP__HOME_OUTGOING__INIT;
     Wp__Letter letter = WP__LETTER__INIT;
@@ -105,8 +107,10 @@ static Wp__Enclosure *enclosure_make(struct wp_core *core, const struct wp_link_
     if (wp_copy_fill(core, &source, &letter) != WP_OK) {
         return NULL;
     }
-    enclosure.sealed =
-        wp_letter_seal_held(core, link->page->home_address, enclosure.id, &letter, people, &count);
+    if (has_text) {
+        enclosure.sealed =
+            wp_letter_seal_held(core, link->page->home_address, enclosure.id, &letter, people, &count);
+    }
     return wp_arena_copy(core, &enclosure, sizeof enclosure, 0);
 }
 
@@ -124,7 +128,17 @@ static void key_note(struct wp_core *core, Wp__HomeAct *queued, int64_t key)
     }
 }
 
-/* Adds one message to the ask, unless it cannot be passed on or is larger than *room. */
+static size_t size_of(const struct wp_row *row, const Wp__HomeMessage *message)
+{
+    size_t size = row->body.size + OVERHEAD_BYTES;
+    if (message->photo) {
+        size += message->photo->size + row->body.size;
+    }
+    return size;
+}
+
+/* Adds one message to the ask, unless it cannot be passed on or is larger than *room. A page that is too
+ * large is added without its text. */
 static bool message_enclose(struct wp_core *core, const struct wp_link_text *link, Wp__HomeAct *queued,
     int64_t key, size_t *room, Wp__ActAsk *ask)
 {
@@ -134,22 +148,20 @@ static bool message_enclose(struct wp_core *core, const struct wp_link_text *lin
         !wp_copy_is_enclosable(core, link->page, &row, message)) {
         return false;
     }
-    size_t size = row.body.size + OVERHEAD_BYTES;
-    if (message->photo) {
-        size += message->photo->size + row.body.size;
-    }
-    if (size > *room || ask->n_enclosures == ENCLOSURES_MAX) {
+    size_t size = size_of(&row, message);
+    bool fits = size <= *room;
+    if ((!fits && key != link->page_row.key) || ask->n_enclosures == ENCLOSURES_MAX) {
         return false;
     }
-    Wp__Enclosure *enclosure = enclosure_make(core, link, queued, key, wp_message_written_ms(message));
+    Wp__Enclosure *enclosure = enclosure_make(core, link, queued, key, wp_message_written_ms(message), fits);
     if (!enclosure || (!enclosure->sealed && key != link->page_row.key)) {
         return false;
     }
-    *room -= size;
     ask->enclosures[ask->n_enclosures++] = enclosure;
     if (!enclosure->sealed) {
-        return true; /* The newcomer has no key yet, so the cluster will ask for the texts. */
+        return true; /* The newcomer has no key yet or the act no room, so the cluster will ask for it. */
     }
+    *room -= size;
     if (strcmp(message->from, queued->newcomer) != 0) {
         key_note(core, queued, key);
     }
@@ -170,12 +182,16 @@ bool wp_enclosures_make(
     ask->enclosed = wp_arena_copy(core, NULL, 0, contents.count * sizeof(uint32_t));
     ask->left_out = wp_arena_copy(core, NULL, 0, (state->n_links + 1) * sizeof(uint32_t));
     queued->newcomer = ask->newcomer;
-    size_t room = BYTES_MAX;
+    size_t room = BYTES_MAX - MIN(BYTES_MAX, size_of(&link->row, link->message));
+    size_t page_size = size_of(&link->page_row, link->page), page_room = 0;
+    if (page_size <= room) {
+        room -= page_size;
+        page_room = SIZE_MAX;
+    }
     for (size_t i = 0; i < contents.count && !core->failed; i++) {
-        size_t any = SIZE_MAX;
         if (contents.keys[i] != link->page_row.key) {
             message_enclose(core, link, queued, contents.keys[i], &room, ask);
-        } else if (!message_enclose(core, link, queued, contents.keys[i], &any, ask)) {
+        } else if (!message_enclose(core, link, queued, contents.keys[i], &page_room, ask)) {
             return false;
         }
     }
