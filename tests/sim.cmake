@@ -99,7 +99,7 @@ if(WP_BUG_TESTS)
 endif()
 # Without crashes, many more pages are opened, answered and handed over.
 math(EXPR ward_seeds "${sim_seeds} / 10")
-wp_sim_expect(expect I46-)
+wp_sim_expect(expect I46- I47-)
 wp_test(test_sim_ward COMMAND wardpost-sim --faults teams,roles --seconds 20 --seed 1 --count ${ward_seeds} ${expect} TIMEOUT 600)
 wp_bug_test(test_sim_bug_STORING_ENDS_PAGE STORING_ENDS_PAGE
   COMMAND wardpost-sim --faults teams,roles --seconds 20 --seed 1 --count 40)

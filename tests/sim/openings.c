@@ -296,7 +296,7 @@ static bool lacks_warning(const struct sim_page *page)
 }
 
 /* Whether the page goes to its role's next holder although somebody has opened it. A person's page does
- * until it is taken or becomes homeless. */
+ * until it is taken or, at level 6, loses its status. */
 static bool outlasts_opening(const struct sim_page *page)
 {
     for (int place = 0; place < SIM_WARD_USERS; place++) {
@@ -333,7 +333,7 @@ const char *sim_openings_unfinished(void)
                 page - sim_pages, page->address);
         }
         int missed = newcomer_missed(page);
-        if (missed >= 0 && is_attended && sim_rota_end_overtook(page->id, missed)) {
+        if (missed >= 0 && is_attended && !page->has_level_7 && sim_rota_end_overtook(page->id, missed)) {
             sim_tally(&holder_overtaken, page->id);
         } else if (missed >= 0) {
             return sim_text("page %s is unanswered, and has not followed %s to %s", sim_id_text(page->id),

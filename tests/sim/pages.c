@@ -39,6 +39,8 @@
 #include "tests/sim/chronicle.h"
 #include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
+#include "tests/sim/counters.h"
+#include "tests/sim/entries.h"
 #include "tests/sim/narrator.h"
 #include "tests/sim/openings.h"
 #include "tests/sim/staff.h"
@@ -46,6 +48,8 @@
 
 /* The longest chain: a reader's shard, the earlier page's home, the sender's shard, the later page's home. */
 #define SWEEPS 3U
+
+SIM_CHECK(i47_status, "I47-status", "a page of level 7 keeps its status, whatever anybody does");
 
 struct sim_page sim_pages[SIM_PAGES_MAX];
 uint32_t sim_page_count;
@@ -113,6 +117,24 @@ void sim_pages_look(const struct wp_machine *machine)
     all.shards[machine->shard].urgent_climbs = machine->limits.urgent_climbs != 0;
     outbox_look(machine);
     duty_look(machine);
+}
+
+void sim_pages_step(const struct wp_page *stored)
+{
+    if (!stored->head.rules->keeps_status) {
+        return;
+    }
+    struct sim_page *page = sim_page_find(stored->head.id);
+    if (page) { /* A phone learns the level from the page's list. */
+        page->has_level_7 = true;
+        page->is_answered_by_acts = page->lane != WP__LANE__STAT;
+    }
+    if (stored->status.is_touched) {
+        sim_entry_count(&i47_status, stored->head.id);
+    }
+    if (stored->status.is_homeless) {
+        sim_breach("I47", "page %s has lost its status", sim_id_text(stored->head.id));
+    }
 }
 
 uint64_t sim_pages_settled_us(void)

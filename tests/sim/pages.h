@@ -26,7 +26,9 @@ struct sim_page {
     bool to_team, to_role, skips_fallback, has_choice, has_key, from_person, is_plain, is_update, expires;
     bool has_deadline, reroutes_unopened; /* The policies of its home when it was sent. */
     bool may_climb, climbs;               /* These differ if its home lacked the policy. */
-    bool is_answered_by_acts; /* Below STAT, the requests "acknowledge" and "decline" make a page homeless. */
+    bool has_level_7;
+    bool
+        is_answered_by_acts; /* Or by "acknowledge" and "decline", which below STAT need a page of level 6. */
     bool had_reader_as_holder; /* A holder of its role had its text as a correction. */
     uint32_t home, sealed_for;
     uint32_t first_holder; /* Who held its role when it was sent. */
@@ -61,6 +63,8 @@ extern uint32_t sim_page_count;
 void sim_pages_begin(void);
 /* After each entry that a replica has applied. */
 void sim_pages_look(const struct wp_machine *machine);
+/* A shard stores a step of any page. */
+void sim_pages_step(const struct wp_page *stored);
 /* A page is about to be submitted for the first time. */
 void sim_pages_send(const Wp__Header *header, uint32_t planned);
 /* A message is encrypted for these users. */

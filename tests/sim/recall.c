@@ -163,7 +163,8 @@ static struct sim_order *order_make(const char *name, uint8_t command, const Pro
     return order;
 }
 
-/* These devices have no keys and so may not use the RPC `forward`. An order brings its command instead. */
+/* These devices have no keys and so may not use the RPC `forward`. An order brings its command instead.
+ * A page of level 7 refuses it (I47), so its forwards are left to the real phones. */
 static void forward_order(struct item *item, const struct device *reader)
 {
     wp__forward_ask__init(&item->forward_ask);
@@ -646,11 +647,12 @@ static void step(void *context, uint64_t argument)
         subscribed = subscribed && (world.devices[i].subscribed || i == ABSENT);
     }
     for (struct item *item = world.items; item < world.items + world.item_count; item++) {
-        if (item->forwarded && sim_order_pursue(item->forwarded) && item->forwarded->error) {
+        if (item->forwarded && sim_order_pursue(item->forwarded) && item->forwarded->error &&
+            sim_cluster.level < 7) {
             sim_breach("I31", "a reader cannot forward page %s: %s", sim_id_text(item->id),
                 wp_error_slug(item->forwarded->error));
         }
-        if (item->forwarded && item->forwarded->answered) {
+        if (item->forwarded && item->forwarded->answered && !item->forwarded->error) {
             item->shown |= 1U << RELIEF;
         }
     }

@@ -560,6 +560,7 @@ int __wrap_wp_trace_store(struct wp_machine *machine, struct wp_trace *trace, co
     struct sent *sent = sent_find(trace->page.head.id);
     if (sim_entry_is_new(machine)) {
         sim_namings_look(machine);
+        sim_pages_step(&trace->page);
         sim_openings_step(machine, trace->page.head.id, step);
     }
     sim_narrate_step(machine, trace->page.head.id, step);
