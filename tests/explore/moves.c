@@ -116,6 +116,11 @@ void phone_store(struct world *world, uint32_t person)
     }
 }
 
+static bool answers_by_act(void)
+{
+    return !is_stat() && scenario->head.rules->keeps_status;
+}
+
 /* Below STAT, only a forward or a page that climbs can be declined. */
 static uint32_t acknowledge_where(const struct world *world, uint32_t person)
 {
@@ -123,6 +128,9 @@ static uint32_t acknowledge_where(const struct world *world, uint32_t person)
     bool is_forwarded = world->forwarded & BIT(person);
     if (is_stat()) {
         return shard_if(has || is_forwarded, person_shard(person));
+    }
+    if (answers_by_act()) {
+        return has_takers() ? act_where(world, person) : NOWHERE;
     }
     return shard_if(has_takers() && (has & HAS_ANY_TEXT || is_forwarded), person_shard(person));
 }
@@ -160,6 +168,12 @@ static void answer(struct world *world, uint32_t person, enum wp_page_answer_kin
 
 static void acknowledge(struct world *world, uint32_t person)
 {
+    if (answers_by_act()) {
+        answer_note(world, person, true);
+        ORACLES_CALL(observe, world);
+        act_take(world, person);
+        return;
+    }
     answer(world, person, WP_ANSWER_ACKNOWLEDGE, true);
 }
 
@@ -185,6 +199,12 @@ static void phone_fetch(struct world *world, uint32_t person)
 
 static void decline(struct world *world, uint32_t person)
 {
+    if (answers_by_act()) {
+        world->history.passed |= BIT(person);
+        ORACLES_CALL(observe, world);
+        act_decline(world, person);
+        return;
+    }
     answer(world, person, WP_ANSWER_DECLINE, true);
 }
 
@@ -488,6 +508,7 @@ const struct move moves[] = {
     {"an act declines it, by", FOR_USERS, WITH_ACTS, false, act_where, act_decline},
     {"an act finishes it, by", FOR_USERS, WITH_ACTS, false, act_where, act_finish},
     {"an act writes an Urgent text, by", FOR_USERS, WITH_ACTS, false, text_where, act_write},
+    {"an act corrects it", ONCE, WITH_ACTS, false, heading_where, act_correct},
     {"an act forwards it to bob, by", FOR_USERS, WITH_ACTS, false, text_where, act_forward_to_bob},
     {"an act forwards it to cal, by", FOR_USERS, WITH_ACTS, false, text_where, act_forward_to_cal},
     {0},
@@ -510,6 +531,9 @@ void move_play(struct world *world, const struct move *move, uint32_t subject, u
     move->play(world, subject);
     ORACLES_CALL(observe, world);
     entry_end();
+    const struct wp_page *page = world->pages[HOME];
+    require(
+        !page->head.rules->keeps_status || !page->status.is_homeless, "a page of level 7 loses its status");
     if (!is_at_rest(world)) {
         return;
     }

@@ -49,6 +49,15 @@ uint32_t text_where(const struct world *world, uint32_t user)
     return act_where(world, user);
 }
 
+uint32_t heading_where(const struct world *world, uint32_t subject)
+{
+    (void)subject;
+    if (!scenario->head.rules->keeps_status) {
+        return NOWHERE;
+    }
+    return text_where(world, SENDER);
+}
+
 static void act_send(struct world *world, uint32_t user, struct wp_page_act act)
 {
     const struct wp_page *page = world->pages[HOME];
@@ -105,6 +114,12 @@ void act_finish(struct world *world, uint32_t user)
 void act_write(struct world *world, uint32_t user)
 {
     act_send(world, user, (struct wp_page_act){WP_ACT_WRITE, .manner = WP_MANNER_URGENT});
+}
+
+void act_correct(struct world *world, uint32_t subject)
+{
+    (void)subject;
+    act_send(world, SENDER, (struct wp_page_act){WP_ACT_WRITE, .manner = WP_MANNER_CORRECTION});
 }
 
 void act_forward_to_bob(struct world *world, uint32_t user)

@@ -5,6 +5,8 @@
 #include "tests/explore/world.h"
 
 uint32_t act_where(const struct world *world, uint32_t user);
+uint32_t heading_where(const struct world *world, uint32_t subject);
+void act_correct(struct world *world, uint32_t subject);
 void act_open(struct world *world, uint32_t user);
 void act_take(struct world *world, uint32_t user);
 void act_decline(struct world *world, uint32_t user);

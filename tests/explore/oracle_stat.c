@@ -60,7 +60,7 @@ static unsigned can_answer(const struct world *world, uint32_t round)
 /* From feature level 6, a STAT does not wait in its first round for a holder who has only a notice. */
 static bool holder_cannot_read(const struct world *world)
 {
-    if (scenario->head.rules != &wp_page_rules_level_6 || world->history.rounds > 0 ||
+    if (scenario->head.rules == &wp_page_rules_level_4 || world->history.rounds > 0 ||
         world->holder == NOBODY || has_key_part(world, world->holder)) {
         return false;
     }

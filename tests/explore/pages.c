@@ -154,11 +154,12 @@ static uint64_t status_hash(const struct wp_page *page, bool has_acts)
         hash += HASH(9, NAME(part->name), NAME(part->forwarder), part->due_ms, part->seen, part->turn,
             part->ended_at != 0, part->alerts, part->side, part->state, part->passing, part->is_late,
             part->is_holder, part->has_opened, part->has_taken, part->owes_thanks, part->asks_too,
-            part->is_desk);
+            part->is_desk, part->owes_correction);
     }
     for (uint32_t i = 0; i < status->text_count; i++) {
         const struct wp_page_text *text = &status->texts[i];
-        hash = HASH(hash, NAME(text->writer), text->due_ms, text->manner, text->is_seen, text->is_late);
+        hash = HASH(hash, NAME(text->writer), text->due_ms, text->manner, text->is_seen, text->is_late,
+            text->awaits_answer);
     }
     return HASH(hash, status->is_touched, status->was_taken, status->has_answer, status->is_overdue,
         status->is_ended, status->was_ended);
