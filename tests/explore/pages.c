@@ -15,9 +15,9 @@
 
 /* A new member must be copied and hashed here. This misses one that fits into padding. */
 static_assert(
-    sizeof(void *) != 8 || (sizeof(struct wp_page) == 680 && sizeof(struct wp_party) == 64 &&
+    sizeof(void *) != 8 || (sizeof(struct wp_page) == 696 && sizeof(struct wp_party) == 72 &&
                                sizeof(struct wp_party_contact) == 32 &&
-                               sizeof(struct wp_party_device) == 48 && sizeof(struct wp_listed) == 32 &&
+                               sizeof(struct wp_party_device) == 48 && sizeof(struct wp_listed) == 40 &&
                                sizeof(struct wp_forward) == 40 && sizeof(struct wp_link) == 32),
     "The page has changed.");
 
@@ -95,7 +95,7 @@ static uint64_t parties_hash(const struct wp_parties *parties, bool has_links)
             party->expired, party->declined, party->acknowledged_notice, party->acknowledged,
             party->is_awaited, party->owner_ms, party->wanted_ms, party->wanted_round, party->is_opener,
             party->has_opened, party->is_assumed_open, party->has_opened_in_turn, party->has_earlier_report,
-            party->presence, party->work);
+            party->presence, party->work, party->correction_ms);
     }
     for (uint32_t i = 0; i < parties->device_count; i++) {
         const struct wp_party_device *device = &parties->devices[i];
@@ -110,7 +110,7 @@ static uint64_t chain_hash(const struct wp_page_chain *chain)
 {
     uint64_t hash = HASH(3, NAME(chain->next.address), chain->awaited, (uint64_t)chain->shards_missing,
         chain->best, chain->skipped, chain->stage, chain->is_vacant, chain->choice_count, chain->was_queued,
-        NAME(chain->holder));
+        NAME(chain->holder), chain->desk_rounds);
     for (uint32_t i = 0; i < chain->cover_count; i++) {
         hash = HASH(hash, NAME(chain->covers[i]));
     }
@@ -127,7 +127,7 @@ static uint64_t list_hash(const struct wp_page_list *list, bool has_links)
         const struct wp_listed *listed = &list->people[i];
         hash += HASH(7, (uint64_t)i * has_links, NAME(listed->name), listed->opened_links, listed->is_given,
             listed->has_taken, listed->is_member, listed->is_responsible, listed->cannot_report,
-            listed->is_excused);
+            listed->is_excused, listed->has_left, listed->has_acted);
     }
     for (uint32_t i = 0; i < list->forward_count; i++) {
         const struct wp_forward *forward = &list->forwards[i];

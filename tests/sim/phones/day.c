@@ -1,12 +1,12 @@
 /* Five people and a laboratory page each other, a role, a team and a group, for two turns in each of
  * `--seconds`. They take, decline and finish, with or without a text. They write normal, quiet and Urgent
- * texts, thank, forward, hand over on both sides, add colleagues, correct and withdraw. The laboratory
- * corrects, cancels and sends later reports, and the role changes hands. Some days have history, a shared
- * phone or a second device.
+ * texts, thank, forward, hand over on both sides, add colleagues, begin drafts, correct and withdraw. The
+ * laboratory corrects, cancels and sends later reports, and the role changes hands. Some days have history, a
+ * shared phone or a second device.
  *
- * One day in four is calm: nothing fails, and after each turn everybody opens and takes what has come. On the
- * other days people overlook pages, and phones lose their signal between two packets, or their power between
- * two writes. Each day has its own mix of acts, so that rare ones meet.
+ * One day in four is calm: nothing fails, and after each turn everybody opens, takes and answers what has
+ * come. On the other days people overlook pages, and phones lose their signal between two packets, or their
+ * power between two writes. Each day has its own mix of acts, so that rare ones meet.
  *
  * Of the cluster's faults, a day takes `kill`, `kill-all`, `pause`, `cut`, `slow`, `transfer` and
  * `allocations`. With any of them it has three routers, and otherwise one. */
@@ -43,7 +43,7 @@ static const char *const lanes[] = {"", "", " urgent", " urgent", " urgent", " s
 
 static struct {
     bool is_calm, has_shifts;
-    uint32_t results, forwards, additions, mishaps,
+    uint32_t results, forwards, additions, corrections, mishaps,
         leavers;     /* Per mille of the turns. Each day has its own mix, so that rare acts meet. */
     uint32_t absent; /* These people have put their phones away for the rest of the day. */
     unsigned post_count;
@@ -231,7 +231,12 @@ static void page_act(const char *user, const json_t *page)
     bool may_pass = sim_chance(is_mine ? day.additions : day.forwards) &&
                     __builtin_popcount(post->forwarded) < 2 - is_mine;
     day.focus = post;
-    if (sim_screen_offers(page, "forward") && may_pass) {
+    if (wp_json_true(page, "correctable") && sim_chance(day.corrections)) {
+        unsigned number = ++day.post_count;
+        play("%s corrects %s to \"Page %u\" as p%u", user, post->label, number, number);
+    } else if (!is_mine && !strchr(user, '/') && !day.is_calm && sim_chance(day.corrections / 3)) {
+        play("%s begins to write on %s \"Draft\"", user, post->label);
+    } else if (sim_screen_offers(page, "forward") && may_pass) {
         page_pass(user, page);
     } else if (choice < 30 && sim_screen_offers(page, "take")) {
         play("%s takes %s", user, post->label);
@@ -243,9 +248,6 @@ static void page_act(const char *user, const json_t *page)
         page_leave(user, post, "finishes", !is_asker);
     } else if (choice == 50 && is_mine) {
         play("%s withdraws %s", user, post->label);
-    } else if (choice >= 95 && wp_json_true(page, "correctable")) {
-        unsigned number = ++day.post_count;
-        play("%s corrects %s to \"Page %u\" as p%u", user, post->label, number, number);
     } else if (is_mine || choice < 80) {
         reply_write(user, post);
     } else {
@@ -301,7 +303,19 @@ static void person_turn(const char *user)
     sim_transcript_about(subject);
 }
 
-/* Opens whatever is unread, and takes what waits. Returns whether there was anything. */
+static bool has_urgent_question(const struct sim_post *page)
+{
+    for (const struct sim_post *text = page; text; text = sim_post_next(text)) {
+        if (text->page == page && text->is_askers && text->weight == SIM_TEXT_URGENT && !text->is_withdrawn &&
+            !text->responders) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Opens whatever is unread, takes what waits, and answers what is urgent. Returns whether there was anything.
+ */
 static bool person_answer(const char *user)
 {
     struct sim_phone *phone = sim_phone_find(user);
@@ -313,7 +327,11 @@ static bool person_answer(const char *user)
         const struct sim_post *post = sim_post_of(page);
         bool is_asked = sim_screen_offers(page, "cant") || sim_status_is(page, "waiting");
         bool waits = is_asked && sim_screen_offers(page, "take") && !sim_work_is(page, "answered");
-        if (post && (waits || wp_json_number(page, "unread") > 0)) {
+        if (post && !waits && sim_screen_offers(page, "finish") && !sim_work_is_askers(page) &&
+            has_urgent_question(post)) {
+            play("%s writes on %s \"Reply %u\"", user, post->label, ++day.post_count);
+            has_acted = true;
+        } else if (post && (waits || wp_json_number(page, "unread") > 0)) {
             play("%s %s %s", user, waits ? "takes" : "opens", post->label);
             has_acted = true;
         }
@@ -461,6 +479,7 @@ void sim_day_run(const struct sim_options *options, struct sim_result *ret_resul
     day.results = sim_chance(500) ? 400 : 50;
     day.forwards = sim_chance(day.results > 100 ? 800 : 300) ? 700 : 50;
     day.additions = sim_chance(600) ? 700 : 100;
+    day.corrections = sim_chance(400) ? 400 : 50;
     if (!day.is_calm) {
         day.mishaps = sim_chance(500) ? 800 : 100;
         day.leavers = sim_chance(500) ? 700 : 0;
@@ -477,6 +496,12 @@ void sim_day_run(const struct sim_options *options, struct sim_result *ret_resul
     uint64_t turns = options->seconds * TURNS_PER_SECOND;
     for (uint64_t i = 0; i < (day.is_calm ? turns / 2 : turns) && !sim_breach_text()[0]; i++) {
         turn();
+    }
+    bool has_glances = !day.is_calm && sim_chance(400);
+    for (unsigned i = 0; has_glances && i < PEOPLE; i++) {
+        if (sim_phone_find(people[i])) {
+            play("%s opens what is unread", people[i]);
+        }
     }
     sim_faults_end();
     judge_at_rest();

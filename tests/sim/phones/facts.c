@@ -189,12 +189,14 @@ struct sim_post *sim_post_add(const struct sim_post *post)
     struct sim_post *added = &posts[post_count++];
     *added = *post;
     added->written_us = sim_now_us();
+    added->has_level_7 = sim_cluster.level >= 7;
     if (!added->page) {
         added->page = added;
     }
     unsigned age = 0;
     for (const struct sim_post *earlier = added->page; earlier < added && age < 64; earlier++) {
         if (earlier->page == added->page) {
+            added->knows |= (uint64_t)((earlier->receivers & sim_person_bit(added->writer)) != 0) << age;
             added->follows |= (uint64_t)((earlier->openers & sim_person_bit(added->writer)) != 0) << age++;
         }
     }
@@ -216,6 +218,12 @@ struct sim_post *sim_post_add(const struct sim_post *post)
 void sim_post_withdraw(struct sim_post *post)
 {
     post->is_withdrawn = true;
+    for (struct sim_post *question = post->page; question < post && post->kind == SIM_POST_REPLY;
+        question++) {
+        if (question->page == post->page) {
+            question->responders &= ~sim_person_bit(post->writer);
+        }
+    }
     if (post->kind == SIM_POST_FORWARD) {
         post->page->unforwarded |= sim_person_bit(post->to);
     }
@@ -229,6 +237,7 @@ void sim_response_note(const struct sim_post *page, uint32_t person)
     for (struct sim_post *post = posts; post < posts + post_count; post++) {
         if (post->page == page) {
             post->responders |= post->openers & person;
+            post->has_response = post->has_response || post->responders;
         }
     }
 }
@@ -270,6 +279,17 @@ struct sim_post *sim_post_of(const json_t *message)
         }
     }
     return NULL;
+}
+
+const struct sim_post *sim_heading_of(const struct sim_post *page, const json_t *shown)
+{
+    for (uint32_t i = post_count; i-- > 0;) {
+        if (posts[i].page == page && posts[i].kind == SIM_POST_HEADING &&
+            wp_json_is(shown, "text", posts[i].text)) {
+            return &posts[i];
+        }
+    }
+    return page;
 }
 
 const struct sim_post *sim_post_origin(const struct sim_post *post)

@@ -25,6 +25,10 @@ struct sim_post {
     uint32_t responders;     /* Who has opened it, and then answered, taken or finished its page. */
     uint32_t receivers;      /* On whose phones it has been. */
     uint64_t follows; /* A bit for each earlier post of its page, by age, that its writer had opened. */
+    uint64_t knows;   /* The same for those that had been on a phone of its writer. */
+    const struct sim_post
+        *heading;            /* Of a reply: the page or correction that its writer saw when she began. */
+    bool has_response;       /* Somebody is or was among `responders`. */
     uint32_t former_readers; /* Who had lost its page, through a withdrawn forward, when it was written. */
     bool is_linked;          /* Its writer's phone has reported that the cluster has it. */
     bool is_withdrawn;
@@ -38,6 +42,8 @@ struct sim_post {
 
     /* The rest is only for a first post. */
     bool is_from_system;
+    bool has_level_7;
+    const struct sim_post *draft_headings[32]; /* By the number of each person's bit. */
     bool is_announcement;
     bool was_vacant; /* At some time, nobody but its sender has held its role. */
     char alert_key[32], link_key[32];
@@ -77,6 +83,8 @@ struct sim_post *sim_post_labelled(const char *label);
 struct sim_post *sim_post_of(const json_t *message);
 /* The message's text before any correction. */
 const char *sim_message_first_text(const json_t *message);
+/* The correction whose text the device's message `shown` has as its heading, or else `page`. */
+const struct sim_post *sim_heading_of(const struct sim_post *page, const json_t *shown);
 /* The first page of the series of corrections that `post` belongs to. */
 const struct sim_post *sim_post_origin(const struct sim_post *post);
 

@@ -14,6 +14,8 @@ SIM_CHECK(listed, "S-listed", "unfinished work is on an answerer's list, or has 
 SIM_CHECK(
     unseen, "S-unseen", "a text that the other side has not opened keeps the page on both sides' lists");
 SIM_CHECK(urgent_text, "S-urgent-text", "an Urgent text that the other side has not opened says \"call\"");
+SIM_CHECK(glanced, "S-glance", "an asker's Urgent text that is opened, but not answered, says \"call\"");
+SIM_CHECK(tracked, "S-tracked", "no page of level 7 reads \"No longer tracked\"");
 SIM_CHECK(relieved, "S-relieved", "a forwarder keeps the page until somebody else has it");
 SIM_CHECK(returned, "S-returned", "a forward that nobody answers returns to its forwarder, on every device");
 SIM_CHECK(page_deadline, "S-deadline", "the sender of an urgent page that nobody has is told to call");
@@ -137,6 +139,22 @@ static void text_judge(const struct sim_views *views, const struct sim_post *tex
         sim_verdict_hazard(&own_reader, text);
     } else {
         sim_verdict_breach(&urgent_text, text, "it is not seen, and nobody on its side reads \"call\"");
+    }
+}
+
+/* An open STAT's Take says nothing of texts, and so answers them all. */
+static void question_judge(const struct sim_views *views, const struct sim_post *text)
+{
+    const struct sim_post *page = views->page;
+    bool may_be_answered = text->has_response || (strcmp(page->lane, "stat") == 0 && !text->awaited);
+    if (!page->has_level_7 || !text->is_askers || text->weight != SIM_TEXT_URGENT || !text->openers ||
+        may_be_answered || page->enders || page->decliners || (page->askers & page->answerers) ||
+        !are_steady(views, page->named)) {
+        return;
+    }
+    sim_count(&glanced);
+    if (!(sim_views_reading(views, "call") & page->askers)) {
+        sim_verdict_breach(&glanced, text, "it has no answer, and no asker reads \"call\"");
     }
 }
 
@@ -305,8 +323,9 @@ static void agreement_judge(const struct sim_views *views)
         bool has_headline = sim_status_is(shown, "waiting") || sim_status_is(shown, "taken") ||
                             sim_status_is(shown, "done") || sim_status_is(shown, "closed");
         bool is_offered = (page->forwarded & sim_person_bit(phone->user)) && sim_screen_offers(shown, "cant");
-        if (!has_headline || is_offered || !(people & sim_person_bit(phone->user)) || has_left(page, phone) ||
-            phone->created_us > page->written_us) {
+        bool is_warning = sim_status_says(shown, "has not seen the correction");
+        if (!has_headline || is_warning || is_offered || !(people & sim_person_bit(phone->user)) ||
+            has_left(page, phone) || phone->created_us > page->written_us) {
             continue;
         }
         if (first == views->count) {
@@ -328,6 +347,12 @@ void sim_five_rules_judge(const struct sim_views *views, bool deadlines_passed)
     for (size_t i = 0; i < views->count; i++) {
         is_page = is_page || json_object_get(page_of(views, i), "work");
         headline_judge(views, views->of[i].phone, page_of(views, i));
+        if (deadlines_passed && page->has_level_7 && is_page) { /* No day has a restore. */
+            sim_count(&tracked);
+            if (sim_work_is(page_of(views, i), "untracked")) {
+                sim_verdict_breach(&tracked, page, "%s no longer tracks it", views->of[i].phone->name);
+            }
+        }
     }
     if (!is_page || sim_post_is_void(page)) {
         return;
@@ -352,6 +377,9 @@ void sim_five_rules_judge(const struct sim_views *views, bool deadlines_passed)
             forward_judge(views, post, deadlines_passed);
         } else if (post->weight != SIM_TEXT_ASIDE) {
             text_judge(views, post, deadlines_passed);
+        }
+        if (deadlines_passed) {
+            question_judge(views, post);
         }
     }
 }

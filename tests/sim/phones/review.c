@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/phones/five_rules.h"
+#include "tests/sim/phones/headings.h"
 #include "tests/sim/phones/system.h"
 #include "tests/sim/phones/verdict.h"
 #include "tests/sim/phones/views.h"
@@ -358,6 +359,7 @@ static void page_judge(const struct sim_views *views, bool deadlines_passed)
         }
     }
     sim_five_rules_judge(views, deadlines_passed);
+    sim_headings_judge(views, deadlines_passed);
     thread_judge(views);
     role_judge(views);
     if (deadlines_passed) {

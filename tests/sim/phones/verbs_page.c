@@ -142,6 +142,7 @@ static struct sim_post text_draft(const struct sim_step *step, const json_t *fou
     struct sim_post draft = {
         .kind = SIM_POST_REPLY, .page = step->post->page, .is_askers = sim_work_is_askers(page)};
     draft.is_by_stranger = is_stranger(step, found);
+    draft.heading = sim_heading_of(draft.page, page);
     if (sim_status_is(page, "taken")) {
         draft.awaited = sim_person_bit(wp_json_text(json_object_get(page, "status"), "name"));
     }
@@ -252,6 +253,18 @@ static void page_thank(const struct sim_step *step)
     page_close(step, found);
 }
 
+/* The heading under which the person began her draft on the page, or else the one that she sees. */
+static const struct sim_post *draft_heading(const struct sim_step *step, const json_t *found)
+{
+    const struct sim_post *page = step->post->page;
+    const struct sim_post *begun = page->draft_headings[__builtin_ctz(sim_person_bit(step->phone->user))];
+    if (begun &&
+        json_object_get(sim_phone_ask(step->phone, "draft", "{s:I}", "page", key_of(found)), "draft")) {
+        return begun;
+    }
+    return sim_heading_of(page, json_object_get(found, "page"));
+}
+
 static void page_reply(const struct sim_step *step)
 {
     json_t *found = page_open(step);
@@ -270,7 +283,9 @@ static void page_reply(const struct sim_step *step)
         } else if (sim_work_is(json_object_get(found, "page"), "starts_urgent")) {
             draft.weight = SIM_TEXT_URGENT;
         }
-        if (!draft.is_askers && draft.weight != SIM_TEXT_ASIDE) {
+        draft.heading = draft_heading(step, found);
+        bool is_current = draft.heading == sim_heading_of(draft.page, json_object_get(found, "page"));
+        if (!draft.is_askers && draft.weight != SIM_TEXT_ASIDE && is_current) {
             sim_response_note(draft.page, sim_person_bit(step->phone->user));
         }
         post_write(step, draft, "send", json_pack("{s:I, s:s}", "page", key_of(found), "manner", manner));
@@ -282,6 +297,8 @@ static void page_draft(const struct sim_step *step)
 {
     json_t *found = page_open(step);
     if (found) {
+        step->post->page->draft_headings[__builtin_ctz(sim_person_bit(step->phone->user))] =
+            draft_heading(step, found);
         sim_use_succeeded(step->phone, sim_phone_ask(step->phone, "draft", "{s:I, s:{s:s}}", "page",
                                            key_of(found), "draft", "text", step->text));
     }
