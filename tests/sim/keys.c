@@ -51,6 +51,7 @@ struct message {
     uint64_t stated_s;                    /* The time that its sender gives it; 0: none. */
     uint8_t alert[WP_ALERT_SIZE], link_key[WP_ALERT_SIZE];
     bool has_link_key;
+    bool tells_later_members; /* A group's page from below feature level 7 sends them its status. */
     struct message *next_keyed;
 };
 
@@ -227,6 +228,7 @@ static void group_follow(
     if (!header->to_team || !wp_group_id_valid(header->recipient)) {
         return;
     }
+    message->tells_later_members = message->tells_later_members || machine->level < 7;
     for (uint32_t i = 0; group && i < group->member_count; i++) {
         const struct wp_slice member = wp_team_member(machine, group, i);
         list_add(&message->further, (const char *)member.data, member.size);
@@ -409,6 +411,9 @@ static bool has_held_parts(const Wp__Envelope *envelope)
 static void status_check(const struct row *row, const uint8_t *id)
 {
     const struct message *page = message_find(id, WP_UUID_SIZE);
+    if (page && page->tells_later_members) {
+        return;
+    }
     sim_count(&named_status);
     if (!page || !is_named(page, row->user)) {
         sim_breach(

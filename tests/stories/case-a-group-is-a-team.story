@@ -13,7 +13,7 @@ ana starts the group Ward7 with joy, kim
   | kim's phone rings: "Urgent message", 3 times
 13:11 ana looks
   | ana: [fall] urgent to Ward7: "Bed 2 is on the floor" | No answer: call (waiting for the group) | banner: call
-ana withdraws fall
+joy finishes fall
 13:15 ana pages Ward7 stat "Bed 4 is not breathing" as arrest
   | joy's phone rings: "STAT message"
   | kim's phone rings: "STAT message"
