@@ -132,7 +132,9 @@ void sim_pages_step(const struct wp_page *stored)
     if (stored->status.is_touched) {
         sim_entry_count(&i47_status, stored->head.id);
     }
-    if (stored->status.is_homeless) {
+    /* A delivery settles a STAT that only a system receives, and ends its status. */
+    bool is_settled = wp_page_has(stored, WP_STEP_ACKNOWLEDGED) && !stored->status.was_taken;
+    if (stored->status.is_homeless && !is_settled) {
         sim_breach("I47", "page %s has lost its status", sim_id_text(stored->head.id));
     }
 }
