@@ -21,6 +21,7 @@ async function correct(text) {
   await ((await ana.button("Correct").isVisible()) ? ana.tap("Correct") : ana.menu("Correct"));
   await ana.page.getByLabel("The whole page, corrected").fill(text);
   await ana.sees("on the same page");
+  await check(ana, "dialog");
   await ana.choose("Send the correction");
 }
 
@@ -46,7 +47,7 @@ test("an order that was begun before a correction stays with the old heading, on
   await marta.field.fill("Give 40");
   await correct("Bed 14 Mr Cole: ankles swollen");
   await ana.toList();
-  await marta.sees("The page was corrected after you began");
+  await marta.sees("Corrected after you began");
   await check(marta, "writing");
   await marta.tap("Send");
   await ana.pageRow("Give 40").locator("s", { hasText: "Bed 4 Mr Cole" }).waitFor();
@@ -55,6 +56,7 @@ test("an order that was begun before a correction stays with the old heading, on
   await marta.send("Weigh him");
   await ana.shows(["Bed 14 Mr Cole: ankles swollen", "Give 40", "Bed 14 Mr Cole: ankles swollen", "Weigh him"]);
   assert.deepEqual([await struckOut(ana, "Bed 4 Mr Cole"), await struckOut(ana, "Give 40")], [true, false]);
+  await ana.message("Give 40").locator("s", { hasText: "Bed 4 Mr Cole" }).waitFor(); // Its heading can be scrolled out of view.
   await check(ana, "page");
   await ana.toList();
   await ana.tap("Search");
@@ -84,7 +86,9 @@ test("the correction of a taken STAT has a red banner until its taker opens it",
   await ana.status("Ward 3", "Taken by Marta Diaz");
   await marta.toList();
   await correct("Ward 9 bed 2: not breathing");
-  await ana.status("Ward 9", "Marta Diaz has not seen the correction");
+  await ana.toList();
+  await ana.pageRow("Ward 9").getByText("Marta Diaz has not seen the correction").waitFor();
+  await ana.openPage("Ward 9");
   const banner = marta.page.locator(".banner.stat", { hasText: /Corrected STAT.*Ward 9/ });
   await banner.waitFor();
   await check(marta, "stat");

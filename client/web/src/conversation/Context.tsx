@@ -1,15 +1,14 @@
 // What must be read with a reply wherever it is shown: the earlier heading that it belongs to, and the text that it crossed.
 import type { VNode } from "preact";
 
-import type { Heading, Message } from "../device/api";
+import type { Message } from "../device/api";
 import { excerpt, visible } from "../text";
 
-export function EarlierHeading({ heading }: { heading?: Pick<Heading, "text"> }): VNode | null {
+export function EarlierHeading({ heading }: Pick<Message, "heading">): VNode | null {
   if (!heading) return null;
   return (
-    <span class="context earlier">
-      Before the correction{heading.text && ": "}
-      <s dir="auto">{excerpt(heading.text)}</s>
+    <span class="context">
+      Before the correction: <s dir="auto">{excerpt(heading.text)}</s>
     </span>
   );
 }

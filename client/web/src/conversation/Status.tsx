@@ -37,9 +37,10 @@ export function Status({ of: { status, work, signed_out } }: { of: Pick<Message,
 }
 
 /** What stands beside a page's status wherever the page is shown. */
-export function PageMarks({ of: { has_later_report, first_sent } }: { of: Message }): VNode {
+export function PageMarks({ of: { has_later_report, first_sent, headings } }: { of: Message }): VNode {
   return (
     <>
+      {headings && <span class="caution check">Corrected</span>}
       {has_later_report && <span class="caution check">Later report exists</span>}
       {first_sent && <span class="caution">Sent again: first sent {moment(first_sent)}</span>}
     </>

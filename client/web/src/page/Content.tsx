@@ -11,7 +11,7 @@ import { Text } from "../conversation/Text";
 import type { Page } from "../device/api";
 import { moment } from "../text";
 import { originOf } from "./heading";
-import { Tags } from "./PageRow";
+import { Priority } from "./PageRow";
 
 export function Content({ page, about }: { page: Page; about: string }): VNode {
   const element = useRef<HTMLDivElement>(null);
@@ -22,7 +22,7 @@ export function Content({ page, about }: { page: Page; about: string }): VNode {
   return (
     <>
       <div ref={element} class="content" data-key={page.key}>
-        <Tags page={page} />
+        <Priority page={page} />
         <Text message={page} />
         {page.quote && !page.recalled && <Quotation quote={page.quote} />}
         {page.photo && <Photo key={page.work.heading} message={page} size={page.photo} />}

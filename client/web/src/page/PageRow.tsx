@@ -14,18 +14,10 @@ import type { Show } from "../view";
 import { isResting, toneOf } from "./heading";
 import { standingOf } from "./standing";
 
-function Priority({ page }: { page: Page }): VNode | null {
+export function Priority({ page }: { page: Page }): VNode | null {
   if (page.lane === "routine") return (page.work.pressed ?? page.urgent_reply) ? <span class="tag urgent">{LANES.urgent}</span> : null;
   const treated = page.lane === "stat" && page.work.handed_over && page.work.had_by;
   return <span class={`tag ${treated ? "urgent" : toneOf(page)}`}>{treated ? "Earlier STAT" : LANES[page.lane]}</span>;
-}
-
-export function Tags({ page }: { page: Page }): VNode {
-  return (
-    <>
-      <Priority page={page} /> {!!page.headings?.length && <span class="tag">Corrected</span>}
-    </>
-  );
 }
 
 export function Subject({ page }: { page: Page }): VNode {
@@ -33,7 +25,7 @@ export function Subject({ page }: { page: Page }): VNode {
   usePreviewed(text, page);
   return (
     <>
-      <Tags page={page} />{" "}
+      <Priority page={page} />{" "}
       <bdi ref={text} class="subject">
         {preview(page)}
       </bdi>

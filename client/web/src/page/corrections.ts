@@ -20,9 +20,6 @@ export function byHeading({ headings = [] }: Page, replies: Message[]): { replie
   return { replies: sorted, dividers };
 }
 
-/** The heading that the user saw when she began, if the page has been corrected since. */
-export function outdatedHeading({ headings = [], work }: Page, began?: number): Pick<Heading, "text"> | undefined {
-  const earlier = headings.find(({ key }) => key === began);
-  if (earlier || began === undefined || began === work.heading) return earlier;
-  return { text: "" };
-}
+/** Whether the page has been corrected since the user saw the heading `began`. That correction may not have arrived. */
+export const isCorrectedSince = ({ headings = [], work }: Page, began?: number): boolean =>
+  began !== undefined && (began !== work.heading || headings.some(({ key }) => key === began));

@@ -43,6 +43,7 @@ function lineOf(page: Page, peers: Peer[], reply?: Message): Standing {
   if (work.owes_correction) return { what: "Open the correction", time };
   if (work.untracked ?? work.refused) return { status: true, time };
   if (reply) return { reply, time: reply.written };
+  if (work.not_seen && page.headings && isAsker(page)) return { status: true, time }; // It may be the correction.
   if (work.not_seen && !progressOf(page) && !work.passing_on) {
     const reader = work.not_seen.by ? `${peerName(work.not_seen.by)} has not` : "Nobody has";
     return { what: `${reader} seen your ${isAsker(page) ? "message" : "answer"}`, time: work.not_seen.time };

@@ -39,9 +39,10 @@ test("a text whose heading is not on the device stands under no other", () => {
 test("a draft keeps its heading, and is outdated once the page has another", () => {
   assert.equal(app.restored({ text: "Give 40", heading: 1 }).heading, 1);
   assert.deepEqual(
-    [undefined, 5, 1].map((began) => app.outdatedHeading(page, began)),
-    [undefined, undefined, BED_4],
+    [undefined, 5, 1].map((began) => app.isCorrectedSince(page, began)),
+    [false, false, true],
   );
+  assert.equal(app.isCorrectedSince({ ...page, work: { heading: 3 } }, 3), true, "the newest correction has not arrived");
 });
 
 test("a corrected page has to be seen again before it is taken", () => {

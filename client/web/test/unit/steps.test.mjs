@@ -98,6 +98,7 @@ test("a row keeps its status beside a crossed text, a text of an earlier heading
     const { reply, below, status } = line(page);
     assert.deepEqual([reply, below, status], [undefined, page.last_reply, true]);
   }
+  assert.equal(line(asking({ not_seen: { time: at(9, 5) } }, { headings: [{ key: 1 }] })).status, true);
   assert.equal(line(asked({ owes_correction: true })).what, "Open the correction");
 });
 
