@@ -187,7 +187,7 @@ static Wp__HomeMessage *message_next(struct wp_core *core, struct wp_scan *scan,
     struct wp_scan scan = {.table = WP_TABLE_MESSAGES, .no_values = true};
     struct wp_row row;
     struct wp_slice value;
-    if (wp_store_value_read(core->store, CONVERTED_VALUE, &value) == WP_OK) {
+    if (wp_store_value_read(core->store, CONVERTED_VALUE, &value) == WP_OK && value.size > 0) {
         return WP_OK;
     }
     for (Wp__HomeMessage *page; (page = message_next(core, &scan, &row));) {

@@ -68,6 +68,23 @@ static uint64_t proofs_check(struct wp_core *core, const Wp__HomeMessage *page, 
     return proven;
 }
 
+/* The cluster's notice names only a STAT's first taker, and proves nothing. A proof outlasts its part. */
+static void takers_note(struct wp_core *core, Wp__HomeMessage *page)
+{
+    Wp__HomeStat *stat = page->stat;
+    for (size_t i = 0; page->lane == WP__LANE__STAT && i < page->status->n_parts; i++) {
+        const Wp__PagePart *part = page->status->parts[i];
+        Wp__HomeNotice take = WP__HOME_NOTICE__INIT, *kept;
+        take.kind = WP__HOME_NOTICE__KIND__BY_RECIPIENT;
+        take.name = part->name;
+        take.time_ms = part->time_ms;
+        if (page->proven >> i & 1 && part->turn == 0 && (kept = wp_arena_copy(core, &take, sizeof take, 0))) {
+            wp_stat_list_add(core, &stat->takers, &stat->n_takers, kept);
+            wp_stat_list_add(core, &stat->statements, &stat->n_statements, kept);
+        }
+    }
+}
+
 static bool is_newer(const Wp__PageStatus *status, const Wp__PageStatus *known)
 {
     if (!known || status->epoch != known->epoch) {
@@ -98,6 +115,7 @@ bool wp_home_status_merge(
     page->status = wp_arena_copy(core, &kept, sizeof kept, 0);
     page->home_address = status->address;
     page->is_page = true;
+    takers_note(core, page);
     page->is_put_away = page->is_put_away && (is_same || !wp_page_has_home(page));
     page->stat->dismissed = page->stat->dismissed && !*ret_alerts;
     if (page->mine && wp_page_awaits_reader(core, page)) {

@@ -303,6 +303,11 @@ static bool takes_text(const Wp__HomeNotice *notice)
 
 static bool taker_add(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeNotice *notice)
 {
+    for (size_t i = 0; takes_text(notice) && i < message->stat->n_takers; i++) {
+        if (strcmp(message->stat->takers[i]->name, notice->name) == 0) {
+            message->stat->takers[i]->kind = notice->kind; /* The status does not say who is a cover. */
+        }
+    }
     Wp__HomeStat *stat = message->stat;
     return takes_text(notice) && wp_stat_list_add(core, &stat->takers, &stat->n_takers, notice);
 }
@@ -854,7 +859,7 @@ int wp_stat_decline_request(struct wp_core *core, struct wp_request *request)
 static bool needs_call(const struct wp_row *row, const Wp__HomeMessage *message)
 {
     const Wp__HomeStat *stat = message->stat;
-    return message->mine && (has_failed(row) || message->status || (stat && stat->unopened) ||
+    return message->mine && (has_failed(row) || (stat && stat->unopened) ||
                                 (stat && (wp_stat_is_overdue(stat) || stat->delayed || stat->n_declines > 0 ||
                                              (stat->answer && stat->answer->notice_only))));
 }

@@ -183,7 +183,8 @@ static bool has_unread_text(struct wp_core *core, struct page *page)
         return WP_REFUSE(
             request, WP_E_EXISTS, "the page has an unread follow-up, so it is not finished; read that first");
     }
-    if (work->is_open && !work->can_finish && !(page->message->mine && work->is_escalating)) {
+    bool is_repeat = work->home.part.state == WP_PART_DONE; /* An unseen text keeps the page open. */
+    if (work->is_open && !work->can_finish && !is_repeat && !(page->message->mine && work->is_escalating)) {
         return WP_REFUSE(request, WP_E_INVALID, "%s",
             work->is_forwarding
                 ? "the page stays yours until it is taken; to take it back, recall the forward"
@@ -273,7 +274,7 @@ int wp_page_action_begin(struct wp_core *core, struct wp_request *request, json_
 
 [[nodiscard]] static int finish(struct wp_core *core, struct page *page)
 {
-    if (page->work.is_withdrawn || (page->work.is_forwarding && page->has_home && !page->message->mine)) {
+    if (page->work.is_withdrawn) {
         return wp_page_put_away(core, &page->row, page->message, false);
     }
     if (page->message->mine && page->work.is_escalating) {
@@ -290,8 +291,8 @@ int wp_page_action_end(struct wp_core *core, struct wp_request *request)
     bool is_queued = message->n_acts > 0 &&
                      message->acts[message->n_acts - 1]->act->kind == WP__ACT__KIND__DONE &&
                      message->acts[message->n_acts - 1]->time_ms == core->now_ms && page.has_home;
-    if (!is_queued &&
-        ((asks(request, "finish") && page.work.can_finish) || (asks(request, "done") && page.work.is_own))) {
+    if (!is_queued && ((asks(request, "finish") && page.work.can_finish) ||
+                          (asks(request, "done") && page.work.is_own && page.work.can_finish))) {
         WP_TRY(finish(core, &page));
     }
     WP_TRY(wp_message_get(core, page.row.key, &page.row, &page.message));

@@ -3,9 +3,11 @@
  * Urgent text, and no asker has ended the page, then an asker reads "call". */
 #include "tests/sim/phones/five_rules.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/json.h"
+#include "proto/address.h"
 #include "tests/sim/phones/screen.h"
 #include "tests/sim/phones/verdict.h"
 #include "tests/sim/world.h"
@@ -285,6 +287,21 @@ static void warning_judge(const struct sim_views *views, const struct sim_phone 
     }
 }
 
+/* The people in a list such as "Marta, Ben and you". An unknown name is nobody's, so it sets every bit. */
+static uint32_t takers_named(const struct sim_phone *phone, const char *names)
+{
+    uint32_t people = 0;
+    for (size_t size; (size = strcspn(names, ", ")) > 0; names += size + strspn(names + size, ", ")) {
+        char name[WP_ADDRESS_SIZE];
+        (void)snprintf(name, sizeof name, "%.*s", (int)size, names);
+        if (strcmp(name, "and") != 0) {
+            uint32_t person = sim_person_bit(strcmp(name, "you") == 0 ? phone->user : name);
+            people |= person ? person : UINT32_MAX;
+        }
+    }
+    return people;
+}
+
 static void headline_judge(const struct sim_views *views, const struct sim_phone *phone, const json_t *shown)
 {
     const struct sim_post *page = views->page;
@@ -292,7 +309,7 @@ static void headline_judge(const struct sim_views *views, const struct sim_phone
     uint32_t person = sim_person_bit(name);
     if (sim_status_is(shown, "taken")) {
         sim_count(&taken);
-        if (!(page->takers & (person ? person : sim_person_bit(phone->user)))) {
+        if (takers_named(phone, name) & ~page->takers) {
             sim_verdict_breach(&taken, page, "%s reads \"%s\"", phone->name, sim_status_text(shown));
         }
     }

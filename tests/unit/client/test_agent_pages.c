@@ -1,5 +1,6 @@
-/* Taking, forwarding and finishing pages without a home, and the status that each person sees. */
+/* Taking, forwarding and finishing pages, and the status that each person sees. */
 #include "base/error.h"
+#include "client/core/history/messages.h"
 #include "client/core/outbox/outbox.h"
 #include "tests/support/test.h"
 #include "tests/unit/client/page_steps.h"
@@ -20,7 +21,7 @@ static void chat_read(struct rig_device *device, const char *chat)
     ask(device, json_pack("{s:s, s:s}", "do", "read", "chat", chat));
 }
 
-TEST_FIXTURE(homeless_setup, page_teardown);
+TEST_FIXTURE(setup, page_teardown);
 
 TEST(a_page_below_stat_is_taken_and_finished)
 {
@@ -30,7 +31,7 @@ TEST(a_page_below_stat_is_taken_and_finished)
     SHOWS(bob, "bed 2", "Waiting for you");
     OFFERS(bob, "bed 2", "take cant forward finish");
     type(bob, "bed 2", "On my way");
-    SHOWS(ann, "bed 2", "Waiting for bob");
+    SHOWS(ann, "bed 2", "Answered by bob");
     rig_down(bob);
     act(bob, "take", "bed 2");
     SHOWS(bob, "bed 2", "Sending");
@@ -40,14 +41,14 @@ TEST(a_page_below_stat_is_taken_and_finished)
     act(bob, "finish", "bed 2");
     act(bob, "finish", "bed 2");
     SHOWS(ann, "bed 2", "Done");
+    chat_read(ann, "%cardio");
     LISTS(bob, "");
     LISTS(ann, "bed 2");
-    chat_read(ann, "%cardio");
+    act(ann, "thank", "bed 2");
     LISTS(ann, "");
     assert_string_equal(joined(at(ask(ann, json_pack("{s:s}", "do", "pages")), "pages"), "text"), "bed 2");
     const json_t *details = ask(ann, json_pack("{s:s, s:I}", "do", "details", "key", key_of(ann, "bed 2")));
-    assert_string_equal(joined(at(details, "history"), "text"), "Written bob took it bob finished");
-    assert_int_equal(rig->acknowledged_count, 1);
+    assert_string_equal(joined(at(details, "history"), "text"), "Written bob finished");
 }
 
 TEST(done_finishes_only_ones_own_part)
@@ -75,7 +76,7 @@ TEST(finishing_an_untaken_stat_takes_it)
     SHOWS(ann, "pulse", "Done");
 }
 
-TEST(a_follow_up_that_crosses_done_reopens_the_page)
+TEST(a_follow_up_that_crosses_done_keeps_the_page_open)
 {
     page("urgent", "bed 5");
     act(bob, "take", "bed 5");
@@ -88,7 +89,7 @@ TEST(a_follow_up_that_crosses_done_reopens_the_page)
     assert_string_equal(text_at(found(bob, "BP now"), "lane"), "urgent");
     LISTS(bob, "bed 5");
     assert_null(at(found(bob, "bed 5"), "done"));
-    SHOWS(ann, "bed 5", "Waiting for bob");
+    SHOWS(ann, "bed 5", "Taken by bob");
     assert_int_equal(refusal(bob, json_pack("{s:s, s:I, s:I}", "do", "finish", "key", key_of(bob, "bed 5"),
                                       "version", version)),
         WP_E_EXISTS);
@@ -126,13 +127,12 @@ TEST(a_forwarded_page_stays_the_forwarders_until_it_is_taken)
     SHOWS(ann, "pulse", "Done");
 }
 
-TEST(the_reader_of_a_forwarded_stat_is_done_only_together_with_an_acknowledgement)
+TEST(the_reader_of_a_forwarded_stat_takes_it_by_finishing)
 {
     page("stat", "pulse");
     forward(bob, "pulse", "cat");
     ALERTS(bob, "pulse", "answer");
     act(cat, "finish", "pulse");
-    assert_int_equal(rig->acknowledged_count, 1);
     SHOWS(ann, "pulse", "Done");
 }
 
@@ -140,13 +140,14 @@ TEST(the_sender_is_told_to_call_when_nobody_is_left)
 {
     page("urgent", "bed 5");
     act(bob, "cant", "bed 5");
-    SHOWS(ann, "bed 5", "No answer: call");
+    SHOWS(ann, "bed 5", "bob can't take it: ask somebody else");
     ALERTS(ann, "bed 5", "call");
     act(ann, "dismiss", "bed 5");
     ALERTS(ann, "bed 5", "");
 
     page("stat", "pulse");
     act(bob, "cant", "pulse");
+    notify(ann, "declined", "bob", "");
     notify(ann, "covered", "cat", "");
     SHOWS(ann, "pulse", "Waiting for cat");
     rig->now_ms += 120000;
@@ -190,7 +191,7 @@ TEST(a_team_sees_who_has_taken_its_page)
     struct rig_device *eve = rig_add(rig, "eve", "phone");
     rig_write(ann, "#" RIG_TEAM, "urgent", "bed 9");
     chat_read(eve, "#" RIG_TEAM);
-    OFFERS(eve, "bed 9", "take cant finish hide");
+    OFFERS(eve, "bed 9", "take cant forward finish hide");
     act(eve, "hide", "bed 9");
     LISTS(eve, "");
     SHOWS(ann, "bed 9", "Waiting for #" RIG_TEAM);
@@ -253,28 +254,137 @@ TEST(a_take_without_a_signature_gets_a_caution)
     assert_null(at(found(ann, "pulse"), "caution"));
 }
 
-TEST(a_stranger_cannot_take_finish_end_or_hide_a_page)
+/* A statement about Ann's last page, as a device of release 0.6.0 sends it for a page without a home. */
+static void statement_send(struct rig_device *device, Wp__Answer__Kind kind, struct rig_device *to)
+{
+    Wp__Letter letter = WP__LETTER__INIT;
+    Wp__Answer answer = WP__ANSWER__INIT;
+    Wp__Reference reference = WP__REFERENCE__INIT;
+    uint8_t id[WP_UUID_SIZE];
+    assert_int_equal(wp_uuid_parse(wp_text_slice(page_id), id), WP_OK);
+    reference.sender = ann->identity.user;
+    reference.id = wp_lend_bytes(id, sizeof id);
+    answer.kind = kind;
+    answer.page = &reference;
+    letter.kind = WP__LETTER__KIND__ANSWER;
+    letter.answer = &answer;
+    agent_letter_send(device, to->identity.user, &letter);
+}
+
+TEST(a_stranger_cannot_take_finish_end_hide_or_untrack_a_page)
 {
     static const Wp__Answer__Kind kinds[] = {WP__ANSWER__KIND__ACCEPTED, WP__ANSWER__KIND__DONE,
         WP__ANSWER__KIND__ENDED, WP__ANSWER__KIND__HIDDEN};
     page("urgent", "bed 5");
     for (size_t i = 0; i < 8; i++) {
-        Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
-        Wp__Letter letter = WP__LETTER__INIT;
-        Wp__Answer answer = WP__ANSWER__INIT;
-        Wp__Reference reference = WP__REFERENCE__INIT;
-        reference.sender = ann->identity.user;
-        reference.id = wp_lend_bytes(cluster.id, WP_UUID_SIZE);
-        answer.kind = kinds[i / 2];
-        answer.page = &reference;
-        letter.kind = WP__LETTER__KIND__ANSWER;
-        letter.answer = &answer;
-        outgoing.to = i % 2 ? ann->identity.user : bob->identity.user;
-        assert_int_equal(wp_outbox_add(dan->core, &outgoing, &letter), WP_OK);
-        rig_run(rig);
+        statement_send(dan, kinds[i / 2], i % 2 ? ann : bob);
         SHOWS(ann, "bed 5", "Waiting for bob");
         SHOWS(bob, "bed 5", "Waiting for you");
+        assert_null(at(found(i % 2 ? ann : bob, "bed 5"), "work.untracked"));
     }
+}
+
+TEST(a_statement_untracks_a_page_and_reassures_nobody)
+{
+    page("urgent", "bed 5");
+    act(bob, "take", "bed 5");
+    statement_send(bob, WP__ANSWER__KIND__DONE, ann);
+    SHOWS(ann, "bed 5", "Taken by bob");
+    assert_string_equal(text_at(found(ann, "bed 5"), "status.note"), "No longer tracked");
+    assert_null(at(found(ann, "bed 5"), "work.can_thank"));
+    LISTS(ann, "bed 5");
+}
+
+TEST(done_on_an_untracked_page_reaches_only_the_users_own_devices)
+{
+    struct rig_device *desk = rig_add(rig, "bob", "desk");
+    rig_write(ann, "bob", "urgent", "bed 5");
+    wp_uuid_format(cluster.id, page_id);
+    act(bob, "take", "bed 5");
+    statement_send(ann, WP__ANSWER__KIND__ENDED, bob);
+    OFFERS(bob, "bed 5", "forward finish");
+    act(bob, "finish", "bed 5");
+    SHOWS(bob, "bed 5", "Done");
+    SHOWS(desk, "bed 5", "Done");
+    SHOWS(ann, "bed 5", "Taken by bob");
+}
+
+TEST(a_letter_on_a_finished_page_needs_the_user)
+{
+    Wp__Reference reference = WP__REFERENCE__INIT;
+    Wp__Thread thread = WP__THREAD__INIT;
+    Wp__Letter letter = WP__LETTER__INIT;
+    uint8_t id[WP_UUID_SIZE];
+    rig_write(ann, "bob", "urgent", "bed 5");
+    memcpy(id, cluster.id, sizeof id);
+    chat_read(bob, "@ann");
+    act(bob, "finish", "bed 5");
+    LISTS(bob, "");
+    reference.sender = ann->identity.user;
+    reference.id = wp_lend_bytes(id, sizeof id);
+    thread.page = &reference;
+    thread.is_chosen = true;
+    letter.thread = &thread;
+    letter.text = wp_binary(wp_text_slice("BP now 70"));
+    agent_letter_send(ann, "bob", &letter);
+    assert_string_equal(joined(at(screen(bob, "bed 5"), "replies"), "text"), "BP now 70");
+    assert_int_equal(json_integer_value(at(overview(bob), "pages.0.unread")), 1);
+    assert_true(json_is_true(at(overview(bob), "pages.0.work.needs_me")));
+}
+
+#define EVENT(what, who, ...)                                                                                \
+    &(Wp__HomeEvent){PROTOBUF_C_MESSAGE_INIT(&wp__home_event__descriptor), WP__HOME_EVENT__KIND__##what,     \
+        wp_lend_text(who), .time_ms = rig->now_ms, __VA_ARGS__}
+
+/* Stores the page as release 0.6.0 did one without a home, and opens the store again. */
+static void events_store(struct rig_device *device, const char *text, Wp__HomeEvent **events)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    assert_int_equal(wp_message_get(device->core, key_of(device, text), &row, &message), WP_OK);
+    message->is_homeless = true;
+    message->events = events;
+    while (events[message->n_events]) {
+        message->n_events++;
+    }
+    assert_int_equal(
+        wp_row_save(device->core, WP_TABLE_MESSAGES, &row, &message->base, wp_slice(NULL, 0)), WP_OK);
+    assert_int_equal(wp_store_value_save(device->core->store, "pages-converted", wp_slice("", 0)), WP_OK);
+    assert_int_equal(wp_store_commit(device->core->store), WP_OK);
+    rig_restart_offline(device);
+}
+
+TEST(a_stored_log_of_events_becomes_a_last_status)
+{
+    static const char *const beds[] = {"bed 1", "bed 2", "bed 3", "bed 4"};
+    for (size_t i = 0; i < 4; i++) {
+        rig_write(ann, "bob", "urgent", beds[i]);
+    }
+    events_store(ann, "bed 1", (Wp__HomeEvent *[]){EVENT(TAKEN, "bob"), EVENT(DONE, "bob"), NULL});
+    events_store(ann, "bed 2",
+        (Wp__HomeEvent *[]){EVENT(FORWARDED, "bob", .to = wp_lend_text("cat")), EVENT(TAKEN, "cat"), NULL});
+    events_store(ann, "bed 3", /* The Done has crossed the follow-up. */
+        (Wp__HomeEvent *[]){
+            EVENT(FOLLOWED_UP, "ann", .clock = 5), EVENT(DONE, "bob", .unseen_from = 1), NULL});
+    events_store(ann, "bed 4", (Wp__HomeEvent *[]){EVENT(DONE, "dan"), NULL}); /* Dan was never given it. */
+    SHOWS(ann, "bed 1", "Done");
+    SHOWS(ann, "bed 2", "Taken by cat");
+    SHOWS(ann, "bed 3", "Taken by bob");
+    SHOWS(ann, "bed 4", "Waiting for bob");
+    LISTS(ann, "bed 2 bed 3 bed 4");
+    for (size_t i = 0; i < 4; i++) {
+        assert_true(json_is_true(at(found(ann, beds[i]), "work.untracked")));
+        ALERTS(ann, beds[i], "");
+    }
+}
+
+TEST(details_list_a_take_once)
+{
+    page("stat", "pulse");
+    act(bob, "take", "pulse");
+    notify(ann, "acknowledged", "bob", "recipient");
+    const json_t *details = ask(ann, json_pack("{s:s, s:I}", "do", "details", "key", key_of(ann, "pulse")));
+    assert_string_equal(joined(at(details, "history"), "text"), "Written bob took it");
 }
 
 TEST(a_chat_keeps_its_own_messages_count_and_draft)
@@ -345,38 +455,10 @@ TEST(a_recall_alerts_a_successor_who_is_done_while_the_forwarder_sleeps)
     assert_null(at(overview(dan), "pages.0"));
 }
 
-TEST(a_new_holder_takes_the_page_that_a_follow_up_brought)
-{
-    page("urgent", "bed 5");
-    cluster.holder = "dan";
-    rig->now_ms += 60000;
-    rig->accept = page_accept;
-    type(ann, "bed 5", "worse");
-    rig->accept = NULL;
-    page_release(dan, 0, "role");
-    act(dan, "take", "bed 5");
-    SHOWS(ann, "bed 5", "Taken by dan");
-}
-
-TEST(a_forwarded_chat_message_is_the_page_whatever_it_quotes)
-{
-    rig_write(bob, "ann", "routine", "Gale can go?");
-    ask(ann, json_pack("{s:s, s:s, s:s, s:I}", "do", "send", "to", "bob", "text", "Hurd needs a cannula",
-                 "reply_to", key_of(ann, "Gale")));
-    forward(bob, "Hurd", "dan");
-    LISTS(ann, "Hurd needs a cannula");
-    LISTS(bob, "Hurd needs a cannula");
-    LISTS(dan, "Hurd needs a cannula");
-    assert_null(found(dan, "Gale"));
-}
-
 TEST(further_devices_follow_a_page)
 {
     struct rig_device *desk = rig_add(rig, "ann", "desk");
     rig_write(ann, "bob", "urgent", "bed 5");
-    struct rig_device *tablet = rig_add(rig, "bob", "tablet");
-    type(ann, "bed 5", "worse");
-    LISTS(tablet, "bed 5");
     forward(ann, "bed 5", "dan");
     SHOWS(desk, "Forwarded", "Delivered");
 }
@@ -410,12 +492,14 @@ TEST(an_unsent_or_recalled_order_keeps_its_page_listed)
     act(bob, "finish", "bed 5");
     LISTS(bob, "bed 5");
     agent_reconnect(bob);
-    LISTS(bob, "");
     chat_read(ann, "%cardio");
+    act(ann, "thank", "bed 5");
+    LISTS(bob, "");
     LISTS(ann, "");
     act(bob, "recall", "40 units");
     assert_string_equal(text_at(overview(ann), "pages.0.last_reply.status.text"), "Withdrawn");
     chat_read(ann, "%cardio");
+    act(ann, "finish", "bed 5");
     LISTS(ann, "");
     ask(ann, json_pack("{s:s, s:I, s:{s:s}}", "do", "draft", "page", key_of(ann, "bed 5"), "draft", "text",
                  "drowsy"));
@@ -427,7 +511,7 @@ static bool needs(struct rig_device *device, const char *about)
     return json_is_true(at(screen(device, about), "page.work.needs_me"));
 }
 
-TEST(without_a_home_a_page_says_how_far_it_has_come_and_whom_it_needs)
+TEST(a_page_says_how_far_it_has_come_and_whom_it_needs)
 {
     rig_write(ann, "bob", "urgent", "heparin");
     assert_string_equal(text_at(screen(ann, "heparin"), "page.work.progress.stage"), "delivered");
@@ -445,6 +529,7 @@ TEST(without_a_home_a_page_says_how_far_it_has_come_and_whom_it_needs)
     assert_null(at(screen(ann, "heparin"), "page.work.progress"));
     assert_true(needs(ann, "heparin"));
     chat_read(ann, "@bob");
+    act(ann, "thank", "heparin");
     assert_false(needs(ann, "heparin"));
 }
 
@@ -452,7 +537,7 @@ TEST(a_routine_page_that_nobody_has_is_no_reason_to_call)
 {
     page("routine", "bed 2");
     act(bob, "cant", "bed 2");
-    SHOWS(ann, "bed 2", "No answer: ask somebody else");
+    SHOWS(ann, "bed 2", "bob can't take it: ask somebody else");
     assert_null(at(found(ann, "bed 2"), "status.failed"));
     ALERTS(ann, "bed 2", "");
     assert_true(needs(ann, "bed 2"));

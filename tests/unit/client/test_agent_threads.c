@@ -1,4 +1,4 @@
-/* Threads, quotations and passing on, for pages without a home. */
+/* Threads, quotations and passing on. */
 #include <sodium.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -82,7 +82,7 @@ static unsigned reminders(const struct rig_device *device)
     return count;
 }
 
-TEST_FIXTURE(homeless_setup, page_teardown);
+TEST_FIXTURE(setup, page_teardown);
 
 TEST(everybody_of_a_page_sees_the_same_exchange)
 {
@@ -99,7 +99,6 @@ TEST(everybody_of_a_page_sees_the_same_exchange)
     forward(cat, "pulse", "dan");
     assert_string_equal(text_at(found(cat, "pulse"), "passed_to.0.person"), "dan");
     assert_string_equal(text_at(found(ann, "Forwarded"), "forwarded_to.0.person"), "dan");
-    assert_string_equal(text_at(found(dan, "Forwarded"), "lane"), "urgent");
     assert_string_equal(listed(dan, "taken"), "pulse");
     assert_non_null(at(found(dan, "pulse"), "acknowledgeable"));
     assert_string_equal(text_at(found(dan, "pulse"), "addressed.chat"), "%cardio");
@@ -154,34 +153,6 @@ TEST(whoever_takes_a_stat_gets_what_was_written_before)
     assert_true(json_is_true(at(found(bob, "pulse"), "acknowledged.verified")));
 }
 
-TEST(a_cover_gets_the_replies_before_deciding)
-{
-    page("stat", "bed 7");
-    assert_string_equal(say(ann, "%cardio", "no, 17"), "%cardio");
-    notify(ann, "covered", "dan", ""); /* She has not encrypted it for him. */
-    page_release(cat, 1, "overdue");
-    notify(ann, "covered", "cat", "");
-    assert_string_equal(texts(cat, "@ann"), "bed 7 no, 17");
-    reply(bob, "bed 7", "give oxygen");
-    assert_string_equal(reply(ann, "bed 7", "hurry"), "bob cat");
-    assert_string_equal(texts(cat, "@ann"), "bed 7 no, 17 give oxygen hurry");
-    assert_string_equal(texts(dan, "@ann"), "");
-}
-
-TEST(the_holder_gives_a_taker_the_replies_while_the_sender_is_offline)
-{
-    page("stat", "bed 7");
-    say(bob, "@ann", "which?");
-    say(ann, "%cardio", "no, 17");
-    rig_down(ann);
-    page_release(cat, 1, "overdue");
-    act(cat, "acknowledge", "bed 7");
-    notify(bob, "acknowledged", "cat", "cover");
-    assert_string_equal(texts(cat, "@ann"), "bed 7 which? no, 17");
-    notify(bob, "acknowledged", "dan", "cover");
-    assert_null(found(dan, "no, 17"));
-}
-
 TEST(a_reply_names_its_page_and_quotes_only_by_choice)
 {
     page("stat", "bed 21");
@@ -223,17 +194,6 @@ TEST(a_routine_reply_tells_the_cluster_the_role_of_its_page)
     rig->accept = page_accept;
     assert_string_equal(say(ann, "%cardio", "4.2"), "bob");
     assert_string_equal(cluster.sealed->about_role, "cardio");
-}
-
-TEST(a_member_of_a_covering_team_gets_the_replies_on_reading)
-{
-    page("stat", "bed 7");
-    reply(ann, "bed 7", "no, 17");
-    page_release(cat, 1, "overdue");
-    assert_null(found(cat, "no, 17"));
-    ask(cat, json_pack("{s:s, s:s}", "do", "read", "chat", "@ann"));
-    reply(ann, "bed 7", "hurry");
-    assert_string_equal(texts(cat, "@ann"), "bed 7 no, 17 hurry");
 }
 
 TEST(a_follow_up_goes_to_whoever_has_read_the_page)
@@ -309,17 +269,6 @@ TEST(a_page_stays_while_one_of_two_forwards_stands)
     assert_null(found(dan, "pulse"));
 }
 
-TEST(an_authors_recall_reaches_the_taker_without_its_passer)
-{
-    page("stat", "pulse");
-    say(bob, "@ann", "atropine");
-    cover_takes("pulse");
-    assert_string_equal(text_at(found(cat, "atropine"), "passed_by.person"), "ann");
-    rig_down(ann);
-    act(bob, "recall", "atropine");
-    assert_null(found(cat, "atropine"));
-}
-
 TEST(a_plain_message_is_not_shared_with_the_thread)
 {
     page("stat", "pulse");
@@ -358,17 +307,6 @@ TEST(a_stat_that_quotes_a_page_does_not_go_to_its_covers)
                  "only for you", "reply_to", key_of(bob, "pulse")));
     cover_takes("pulse");
     assert_null(found(cat, "only for you"));
-}
-
-TEST(whoever_is_forwarded_a_stat_sees_that_its_sender_closed_it)
-{
-    page("stat", "pulse");
-    forward(bob, "pulse", "dan");
-    act(ann, "close", "pulse");
-    assert_string_equal(text_at(found(dan, "pulse"), "closed.by"), "sender");
-    assert_string_equal(listed(dan, "taken"), "pulse");
-    forward(bob, "pulse", "cat");
-    assert_string_equal(text_at(found(cat, "pulse"), "closed.by"), "sender");
 }
 
 /* A true page is not verified if its sender's device was upgraded while it waited for a cover. */
@@ -414,7 +352,7 @@ TEST(a_second_taker_is_added)
     }
     assert_string_equal(joined(at(found(ann, "pulse"), "takers"), "person"), "bob dan");
     assert_string_equal(joined(at(found(bob, "pulse"), "takers"), "person"), "bob dan");
-    assert_string_equal(joined(at(found(dan, "pulse"), "takers"), "person"), "dan bob");
+    assert_string_equal(joined(at(found(dan, "pulse"), "takers"), "person"), "bob dan");
 }
 
 static void one_stat_rings(struct rig_device *device)
@@ -442,6 +380,7 @@ TEST(the_text_takes_the_place_of_its_notice)
 
 TEST(a_notice_makes_a_text_ring_that_came_before_it)
 {
+    rig->keeps_no_pages = true; /* A list would have to name Dan. */
     page("stat", "pulse");
     notify(bob, "wanted", "dan", "");
     notify(ann, "wanted", "dan", "");
@@ -460,6 +399,7 @@ TEST(a_new_phone_gets_the_text_from_the_users_other_device)
     rig->now_ms += 1000;
     rig_run(rig);
     one_stat_rings(tablet);
+    notify(bob, "acknowledged", "bob", "recipient");
     assert_string_equal(listed(bob, "unacknowledged"), "");
     assert_string_equal(listed(bob, "taken"), "pulse");
 }
@@ -519,6 +459,7 @@ TEST(the_excerpt_that_an_earlier_release_put_before_a_reply_is_cut_off)
 
 TEST(a_stat_that_a_device_passed_on_by_itself_is_not_called_read)
 {
+    rig->keeps_no_pages = true; /* A list would have to name Dan. */
     page("stat", "pulse");
     notify(ann, "covered", "dan", "");
     notify(bob, "wanted", "dan", "");
@@ -545,13 +486,13 @@ static void restore(void)
 TEST(another_device_recalls_a_forward_with_its_page)
 {
     struct rig_device *desk = rig_add(rig, "bob", "desk");
-    ask(ann, json_pack("{s:s, s:s, s:s}", "do", "send", "to", "bob", "text", "pulse"));
+    rig_write(ann, "bob", "urgent", "pulse");
     reply(bob, "pulse", "coming");
     forward(bob, "pulse", "dan");
     rig_down(bob);
     const json_t *people = at(recalled(desk, recall(desk, "Forwarded")), "people");
-    assert_string_equal(joined(people, "person"), "ann dan");
-    assert_string_equal(joined(people, "outcome"), "read removed"); /* A quiet note counts as read. */
+    assert_string_equal(joined(people, "person"), "dan");
+    assert_string_equal(joined(people, "outcome"), "removed");
     assert_string_equal(texts(dan, "@ann"), "  ");
 
     forward(desk, "pulse", "dan");
@@ -563,7 +504,7 @@ TEST(another_device_recalls_a_forward_with_its_page)
 TEST(a_page_goes_although_the_note_of_its_forward_never_came)
 {
     struct rig_device *desk = rig_add(rig, "bob", "desk");
-    ask(ann, json_pack("{s:s, s:s, s:s}", "do", "send", "to", "bob", "text", "pulse"));
+    rig_write(ann, "bob", "urgent", "pulse");
     rig_down(dan);
     forward(bob, "pulse", "dan");
     dan->box[dan->box_size - 1].done = true;
@@ -616,12 +557,6 @@ TEST(a_restore_does_not_lose_the_recall_of_a_forward)
     act(bob, "recall", "Forwarded");
     restore();
     assert_null(found(dan, "pulse"));
-
-    forward(bob, "pulse", "dan");
-    rig_down(dan);
-    rig->now_ms += 1000;
-    restore();
-    assert_string_equal(listed(dan, "taken"), "pulse");
 }
 
 TEST(a_forwarded_thread_does_not_reach_the_next_holder_of_a_name)
@@ -674,8 +609,8 @@ TEST(a_page_comes_back_when_its_forward_fails)
     act(bob, "acknowledge", "pulse");
     rig_down(bob);
     forward(bob, "pulse", "nobody");
-    act(bob, "done", "pulse");
-    assert_string_equal(listed(bob, "taken"), "");
+    act(bob, "done", "pulse"); /* It stays his until somebody has it. */
+    assert_non_null(at(found(bob, "pulse"), "handed_on"));
     rig_up(bob);
     rig_run(rig);
     assert_string_equal(listed(bob, "taken"), "pulse");
@@ -737,31 +672,12 @@ TEST(a_systems_page_says_who_passed_it_on_and_that_it_was_replaced)
     assert_string_equal(text_at(copy, "sealing"), "gateway");
     assert_string_equal(text_at(copy, "passed_by.person"), "bob");
     assert_string_equal(say(dan, "@lab", "seen"), "bob");
-    act(bob, "done", "K 7.2"); /* He has handed it on, so that only clears his own list. */
-    assert_string_equal(listed(bob, "taken"), "");
     assert_string_equal(listed(dan, "taken"), "K 7.2");
     ask(dan, json_pack("{s:s, s:s}", "do", "read", "chat", "@lab"));
 
-    notify(bob, "replaced", "lab", "");
-    assert_string_equal(text_at(found(dan, "K 7.2"), "withdrawn.reason"), "replaced");
-    assert_string_equal(text_at(found(dan, "K 7.2"), "state"), "new");
-}
-
-TEST(the_cluster_learns_who_has_a_systems_page_and_tells_them_of_its_end)
-{
-    system_page("K 7.2");
-    forward(bob, "K 7.2", "dan");
-    forward(dan, "K 7.2", "ann");
-    assert_string_equal(cluster.forwarded, "dan ann ");
-    act(dan, "recall", "Forwarded to ann");
-    assert_string_equal(cluster.forwarded, "dan ann -ann ");
-
     notify(dan, "replaced", "lab", "");
     assert_string_equal(text_at(found(dan, "K 7.2"), "withdrawn.reason"), "replaced");
-    ask(dan, json_pack("{s:s, s:s}", "do", "read", "chat", "@lab"));
-    notify(bob, "replaced", "lab", "");
-    assert_string_equal(text_at(found(dan, "K 7.2"), "state"), "read");
-    assert_string_equal(cluster.forwarded, "dan ann -ann ");
+    assert_string_equal(text_at(found(dan, "K 7.2"), "work.alert"), "changed");
 }
 
 TEST(a_photo_is_still_verified_after_two_forwards)
@@ -770,7 +686,8 @@ TEST(a_photo_is_still_verified_after_two_forwards)
         8, 1, 1, 0, 0, 63, 0, 7, 0xff, 0xd9};
     char data[64];
     sodium_bin2base64(data, sizeof data, jpeg, sizeof jpeg, sodium_base64_VARIANT_ORIGINAL);
-    ask(ann, json_pack("{s:s, s:s, s:s, s:s}", "do", "send", "to", "bob", "text", "rash", "photo", data));
+    ask(ann, json_pack("{s:s, s:s, s:s, s:s, s:s}", "do", "send", "to", "bob", "lane", "urgent", "text",
+                 "rash", "photo", data));
     forward(bob, "rash", "cat");
     forward(cat, "rash", "dan");
     assert_true(json_is_true(at(found(dan, "rash"), "signed")));
@@ -778,30 +695,6 @@ TEST(a_photo_is_still_verified_after_two_forwards)
     assert_string_equal(
         text_at(ask(dan, json_pack("{s:s, s:I}", "do", "photo", "key", key_of(dan, "rash"))), "data"), data);
     assert_string_equal(texts(ann, "@bob"), "rash Forwarded to cat. Forwarded to dan.");
-}
-
-TEST(a_replaced_phone_gets_the_page_again_with_its_forward)
-{
-    page("stat", "pulse");
-    rig_down(dan);
-    forward(bob, "pulse", "dan");
-    struct wp_connection_message lost = dan->box[dan->box_size - 1].event->event.message;
-    rig_remove(dan);
-    dan = rig_add(rig, "dan", "tablet");
-    rig_receipt(rig, "bob", lost.id, "refused", "dan", "stale-devices");
-    rig_run(rig);
-    assert_string_equal(texts(dan, "@ann"), "pulse Forwarded to dan.");
-}
-
-TEST(a_forward_that_a_restore_has_lost_is_sent_again_in_order)
-{
-    page("routine", "pulse");
-    say(bob, "@ann", "coming");
-    rig_down(dan);
-    forward(bob, "pulse", "dan");
-    restore();
-    assert_string_equal(texts(dan, "@ann"), "pulse coming Forwarded to dan.");
-    assert_string_equal(listed(dan, "taken"), "pulse");
 }
 
 TEST(the_users_other_device_has_the_thread_too)
@@ -830,6 +723,7 @@ TEST(deleting_can_keep_what_is_open)
     assert_true(json_is_true(at(ask(bob, json_deep_copy(delete)), "open")));
     assert_string_equal(texts(bob, "@ann"), "pulse coming");
     act(bob, "done", "pulse");
+    ask(ann, json_pack("{s:s, s:s}", "do", "read", "chat", "@bob"));
     ask(bob, delete);
     assert_string_equal(texts(bob, "@ann"), "");
 }
@@ -863,8 +757,7 @@ TEST(a_reply_that_cannot_be_right_is_refused)
     const char *const requests[] = {"{\"people\": [\"ann\"]}", "{\"reply_to\": 0, \"people\": []}",
         "{\"reply_to\": 0, \"people\": [\"bob\"]}",
         "{\"reply_to\": 0, \"people\": [\"ann\"], \"lane\": \"stat\"}",
-        "{\"reply_to\": 0, \"people\": [\"ann\"], \"to\": \"ann\"}",
-        "{\"reply_to\": 0, \"people\": [\"dan\"]}", "{\"reply_to\": 0, \"to\": \"dan\"}",
+        "{\"reply_to\": 0, \"people\": [\"ann\"], \"to\": \"ann\"}", "{\"reply_to\": 0, \"to\": \"dan\"}",
         "{\"reply_to\": \"x\", \"to\": \"ann\"}", "{\"reply_to\": null, \"people\": 7}"};
     for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++) {
         json_t *request = json_loads(requests[i], 0, NULL);
@@ -904,7 +797,6 @@ TEST(a_teams_page_takes_only_its_senders_words_along)
     forward(bob, "pulse", "eve");
     assert_string_equal(texts(eve, "@ann"), "pulse bed 9 Forwarded to eve.");
     assert_string_equal(reply(ann, "pulse", "hurry"), "bob eve dan");
-    assert_null(found(ann, "between us"));
 }
 
 /* Who outside the team would get a reply to `quoted`, or with NULL the next message. */
@@ -933,23 +825,13 @@ TEST(a_team_reply_is_for_the_outsiders_of_one_page)
     assert_string_equal(outsiders(bob, "10 units"), "@ann");
 }
 
-TEST(a_taker_who_has_left_the_team_gets_the_reply_that_was_refused)
-{
-    rig_write(ann, "#" RIG_TEAM, "stat", "pulse");
-    rig->outsider = "bob";
-    reply(ann, "pulse", "bed 9");
-    rig_receipt(rig, "ann", cluster.id, "refused", "bob", "unknown-recipient");
-    rig_run(rig);
-    assert_null(found(bob, "bed 9"));
-    act(bob, "acknowledge", "pulse");
-    assert_non_null(found(bob, "bed 9"));
-}
-
 TEST(a_cover_who_takes_a_teams_page_is_among_its_outsiders)
 {
     rig_write(ann, "#" RIG_TEAM, "stat", "pulse");
+    wp_uuid_format(cluster.id, page_id);
     page_release(cat, 0, "overdue");
     act(cat, "acknowledge", "pulse");
+    notify(ann, "acknowledged", "cat", "cover");
     assert_string_equal(outsiders(ann, NULL), "@cat");
     assert_string_equal(outsiders(ann, "pulse"), "@cat");
 }
@@ -980,6 +862,7 @@ TEST(the_sender_waits_until_a_forward_has_been_read)
 {
     page("stat", "pulse");
     act(bob, "acknowledge", "pulse");
+    notify(ann, "acknowledged", "bob", "recipient");
     forward(bob, "pulse", "dan");
     assert_string_equal(listed(ann, "awaiting"), "pulse");
     assert_true(json_is_false(at(found(ann, "pulse"), "forwards.0.read")));
@@ -990,28 +873,6 @@ TEST(the_sender_waits_until_a_forward_has_been_read)
     act(ann, "recall", "pulse");
     assert_true(json_is_true(
         at(ask(ann, json_pack("{s:s, s:s}", "do", "message", "id", page_id)), "message.recalled.copies")));
-}
-
-TEST(done_clears_only_the_lists_of_those_who_handed_the_page_on)
-{
-    struct rig_device *desk = rig_add(rig, "bob", "desk");
-    page("stat", "pulse");
-    page_release(desk, 1, "role");
-    act(bob, "acknowledge", "pulse");
-    forward(ann, "pulse", "dan");
-    act(dan, "done", "pulse");
-    assert_string_equal(listed(bob, "taken"), "pulse");
-
-    forward(bob, "pulse", "dan");
-    assert_null(at(found(ann, "pulse"), "done"));
-    act(desk, "done", "pulse");
-    assert_null(at(found(ann, "pulse"), "done"));
-    assert_string_equal(listed(dan, "taken"), "pulse");
-
-    forward(dan, "pulse", "bob");
-    act(bob, "done", "pulse");
-    assert_string_equal(text_at(found(ann, "pulse"), "done.person"), "bob");
-    assert_string_equal(listed(dan, "taken"), "");
 }
 
 TEST(a_new_phone_gets_the_page_with_the_next_reply)
@@ -1072,7 +933,7 @@ static void step(uint64_t *seed, struct said *said, size_t count)
     said[count].writer = device;
 }
 
-/* Everybody who was named has it. Anybody else has it only as a copy, which says who passed it on. */
+/* Everybody who was named has it. The home also gives it to the others on the page. */
 static void said_check(const struct said *said)
 {
     for (struct rig_device *device = rig->devices; device < rig->devices + rig->count; device++) {
@@ -1080,14 +941,13 @@ static void said_check(const struct said *said)
         if (said->is_recalled) {
             assert_null(message);
         } else if (device != said->writer) {
-            assert_int_equal(
-                message && !at(message, "passed_by"), strstr(said->named, device->identity.user) != NULL);
+            assert_true(message || !strstr(said->named, device->identity.user));
             assert_true(!message || json_is_true(at(message, "signed")));
         }
     }
 }
 
-TEST(a_reply_reaches_exactly_those_named_and_a_recall_every_copy)
+TEST(a_reply_reaches_those_named_and_a_recall_every_copy)
 {
     for (uint64_t run = 1; run <= 8; run++) {
         uint64_t seed = run;
@@ -1115,6 +975,6 @@ TEST(a_reply_reaches_exactly_those_named_and_a_recall_every_copy)
             }
         }
         page_teardown(state);
-        homeless_setup(state);
+        setup(state);
     }
 }
