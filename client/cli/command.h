@@ -63,6 +63,7 @@ int wp_person_send(const struct wp_command *command);
 int wp_person_forward(const struct wp_command *command);
 int wp_person_done(const struct wp_command *command);
 int wp_person_thank(const struct wp_command *command);
+int wp_person_continue(const struct wp_command *command);
 int wp_person_nudge(const struct wp_command *command);
 int wp_person_chat(const struct wp_command *command);
 int wp_person_inbox(const struct wp_command *command);

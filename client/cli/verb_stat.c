@@ -1,5 +1,5 @@
-/* `wardpost ack`, `wardpost decline`, `wardpost done`, `wardpost thank`, `wardpost close` and `wardpost
- * duty`. */
+/* `wardpost ack`, `wardpost decline`, `wardpost done`, `wardpost thank`, `wardpost continue`, `wardpost
+ * close` and `wardpost duty`. */
 #include <string.h>
 #include <unistd.h>
 
@@ -173,6 +173,18 @@ static bool thanks_review(struct wp_talk *talk, json_t *line)
             wp_home_explain(talk, message, reasons);
             (void)fprintf(stderr, "wardpost: %s: %s\n", kind->failure, reasons);
             exit_code = WP_EXIT_REFUSED;
+        } else if (wp_json_true(wp_show_work(message), "untracked") &&
+                   wp_json_true(wp_show_work(message), "refused")) {
+            (void)fflush(stdout);
+            (void)fprintf(
+                stderr, "wardpost: %s: the page is no longer tracked; call instead\n", kind->failure);
+            exit_code = WP_EXIT_REFUSED;
+        } else if (wp_json_true(json_object_get(line, "reply"), "can_continue")) {
+            (void)fflush(stdout);
+            (void)fprintf(stderr,
+                "wardpost: your text was not sent; to send it as a new page, run: wardpost continue %s\n",
+                wp_json_text(json_object_get(line, "reply"), "id"));
+            exit_code = WP_EXIT_REFUSED;
         } else if (is_overtaken || wp_json_is(wp_show_work(message), "too_late", kind->action)) {
             (void)fflush(stdout);
             (void)fprintf(stderr,
@@ -235,6 +247,13 @@ int wp_person_thank(const struct wp_command *command)
 {
     static const struct stat_answer kind = {
         "thank", "thank for", "thank", NULL, "", "not finished", "", "", false};
+    return answer_run(command, &kind);
+}
+
+int wp_person_continue(const struct wp_command *command)
+{
+    static const struct stat_answer kind = {
+        "continue", "continue", "continue", NULL, "", "not sent", "", "", false};
     return answer_run(command, &kind);
 }
 

@@ -50,6 +50,10 @@ const struct wp_verb wp_verbs[] = {
         "thank for the answer to a page\nThis rings nobody. Once the page is answered, it ends your part.\n"
         "Without ID, lists the pages that you can thank for.",
         "wardpost thank", 0, wp_person_thank, NULL},
+    {WP_GROUP_MESSAGES, "continue", "ID", 1, 1,
+        "send a refused reply as a new page\nUse it when the reply's page is full or no longer tracked. The new page\n"
+        "quotes the old one, and goes to whoever has it.",
+        "wardpost continue 0192f3a4-5b6c-7d8e-9f01-23456789abcd", 0, wp_person_continue, NULL},
     {WP_GROUP_MESSAGES, "nudge", "ID", 1, 1,
         "ring the other side of a page again\nYou are told to call if they do not open it in time.",
         "wardpost nudge ID", 0, wp_person_nudge, NULL},

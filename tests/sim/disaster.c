@@ -235,3 +235,30 @@ void sim_disaster_return(void)
         sim_breach("I17", "%s was lost, and keeps running on its old disk", running->process.name);
     }
 }
+
+static struct wp_store *backup;
+
+void sim_backup_make(void)
+{
+    wp_store_close(&backup);
+    backup = wp_sim_crash(sim_cluster.routers[0].store, sim_random(UINT64_MAX));
+}
+
+void sim_backup_restore(void)
+{
+    struct sim_router *router = &sim_cluster.routers[0];
+    WP_ASSERT(sim_cluster.router_count == 1);
+    disaster.fates[0] = SURVIVES;
+    if (!routers_kill(SURVIVES)) {
+        return;
+    }
+    if (backup) {
+        sim_disk_free(router);
+        router->image = backup;
+        backup = NULL;
+    }
+    if (run_for(2 * SECOND_US) && recover()) {
+        routers_start(SURVIVES);
+        run_for(20 * SECOND_US);
+    }
+}

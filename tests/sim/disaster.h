@@ -13,4 +13,9 @@ bool sim_disaster_drops(uint32_t group, uint64_t from, uint64_t to);
 /* Starts the lost routers on their old disks, and runs the world until they must have been refused (I17). */
 void sim_disaster_return(void);
 
+/* For stories, which have one router. The backup is a copy of its disk. */
+void sim_backup_make(void);
+/* Begins a new epoch from the backup or, without one, from the router's present disk. */
+void sim_backup_restore(void);
+
 #endif

@@ -178,7 +178,7 @@ int wp_outbox_add(struct wp_core *core, Wp__HomeOutgoing *outgoing, const Wp__Le
     return error ? error : entry_add(core, row.key, outgoing);
 }
 
-/* A page's status is "Sending" until the last statement about it has left. */
+/* A thumbs-up reads "Sending" until its last letter has left. */
 static void answer_sent(struct wp_core *core, int64_t key)
 {
     for (size_t i = 0; i < core->outgoing_count; i++) {

@@ -7,6 +7,7 @@
 #include "client/core/history/lists.h"
 #include "client/core/history/messages.h"
 #include "client/core/outbox/outbox.h"
+#include "client/core/pages/page_people.h"
 #include "client/core/pages/relief.h"
 #include "client/core/pages/stat.h"
 #include "client/core/state/questions.h"
@@ -93,12 +94,34 @@ static bool is_newer(const Wp__PageStatus *status, const Wp__PageStatus *known)
     return status->number > known->number;
 }
 
+/* A raised page may have a home under an older ID too (stat_raise.c). That counts only for a STAT, and only
+ * until the newest ID has a status. Returns whether this status counts. */
+static bool home_choose(const struct wp_core *core, Wp__HomeMessage *page, const Wp__PageStatus *status)
+{
+    const struct wp_slice id = wp_binary_slice(wp_page_newest_id(page));
+    bool has_newest = page->status && wp_slice_equal(wp_binary_slice(page->status->page->id), id);
+    if (status->epoch < core->epoch) {
+        return false;
+    }
+    if (!wp_slice_equal(wp_binary_slice(status->page->id), id)) {
+        return page->lane == WP__LANE__STAT && !has_newest;
+    }
+    if (!has_newest) {
+        page->status = NULL;
+        page->proven = 0;
+    }
+    return true;
+}
+
 bool wp_home_status_merge(
     struct wp_core *core, int64_t key, Wp__HomeMessage *page, Wp__PageStatus *status, bool *ret_alerts)
 {
     struct wp_page_status_buffer buffer;
     if (wp_page_is_untracked(page) || !wp_page_status_decode(status, &buffer) ||
         strcmp(status->page->sender, page->from) != 0 || !wp_stat_ensure(core, page)) {
+        return false;
+    }
+    if (page->first_sent_ms != 0 && !home_choose(core, page, status)) {
         return false;
     }
     /* The proof of an open STAT's Take can follow under the same number. */

@@ -220,6 +220,8 @@ static void announcement_inherit(struct wp_core *core, Wp__HomeMessage *copy, co
     message->proven = old->proven;
     message->level = old->level;
     message->is_untracked = old->is_untracked;
+    message->first_sent_ms = old->first_sent_ms;
+    message->refused_texts = old->refused_texts;
     message->acts = old->acts;
     message->n_acts = old->n_acts;
     message->copies = old->copies;

@@ -1,5 +1,5 @@
-/* A STAT that was resent, or raised again after a restore, has come under several IDs. The cluster may have a
- * list under any of them, so a reader tries them newest first. The sender knows which one escalates. */
+/* A STAT that was resent, or raised again after a restore, has several IDs. The cluster may have a list under
+ * any of them, so they are tried newest first. */
 #include "client/core/pages/page_people.h"
 
 #include <stdio.h>
@@ -50,6 +50,12 @@ ProtobufCBinaryData wp_page_newest_id(const Wp__HomeMessage *page)
 /* The ID to try after `id`, or NULL. */
 static const ProtobufCBinaryData *older_id(const Wp__HomeMessage *page, ProtobufCBinaryData id)
 {
+    if (page->lane != WP__LANE__STAT) {
+        return NULL;
+    }
+    if (page->letter_id.len > 0 && !wp_slice_equal(wp_binary_slice(page->letter_id), wp_binary_slice(id))) {
+        return &page->letter_id;
+    }
     for (size_t i = 1; !page->mine && page->stat && i < page->stat->n_ids; i++) {
         if (wp_slice_equal(wp_binary_slice(page->stat->ids[i]), wp_binary_slice(id))) {
             return &page->stat->ids[i - 1];

@@ -48,7 +48,6 @@ enum list {
     DELAYED = 7,
     TAKEN = WP_LIST_TAKEN,
     AWAITING = WP_LIST_AWAITING,
-    UNSENT_FORWARDS = 10,
     UNANSWERED = 11, /* This user's pages to a role, below STAT. */
     ROLE_PAGES = 12, /* Those that this user has got. */
     CALLING = 13,    /* This user's STAT messages about which a telephone is being called. */
@@ -379,35 +378,23 @@ static bool notice_merge(struct wp_core *core, Wp__HomeMessage *message, Wp__Hom
     return answer_merge(core, message, notice) || changed;
 }
 
+/* Takes an acknowledgement that has come on the direct path. Anybody who knows the ID can send one. */
 static bool statement_merge(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeNotice *statement)
 {
     Wp__HomeStat *stat = message->stat;
-    /* Somebody else may have given the id to a page of their own. */
-    if (strcmp(statement->signed_for, wp_stat_reference(message).sender) != 0) {
+    if (!message->mine || message->lane != WP__LANE__STAT ||
+        strcmp(statement->signed_for, message->from) != 0 ||
+        strcmp(wp_address_of_chat(message->chat), statement->name) != 0) {
         return false;
     }
-    if (statement->kind == WP__HOME_NOTICE__KIND__CLOSED) {
-        return answer_merge(core, message, statement);
-    }
     bool changed = wp_stat_list_add(core, &stat->statements, &stat->n_statements, statement);
-    if (wp_statement_counts(core, message, statement)) {
-        return notice_merge(core, message, statement) || changed;
-    }
-    /* Anybody can say that they have taken it too, which silences nothing. */
-    return (stat->n_takers > 0 && taker_add(core, message, statement)) || changed;
+    return notice_merge(core, message, statement) || changed;
 }
 
 static void rings_save(struct wp_core *core, struct wp_row *row, const Wp__HomeMessage *message)
 {
     wp_list_set(core, CALLING, row->key, wp_ring_is_calling(message->stat));
     wp_message_change_quietly(core, row, message);
-}
-
-/* Whether the message's sender says that it is closed. After a restore, such a STAT comes as a routine
- * message. */
-static bool is_closure_of(const Wp__HomeNotice *notice, const Wp__HomeMessage *message)
-{
-    return notice->kind == WP__HOME_NOTICE__KIND__CLOSED && strcmp(notice->signed_for, message->from) == 0;
 }
 
 static void notice_save(struct wp_core *core, int64_t key, Wp__HomeNotice *notice)
@@ -428,8 +415,7 @@ static void notice_save(struct wp_core *core, int64_t key, Wp__HomeNotice *notic
         }
         return;
     }
-    if (!(message->mine || message->stat || notice->event || is_closure_of(notice, message)) ||
-        !wp_stat_ensure(core, message)) {
+    if (!(message->mine || message->stat || notice->event) || !wp_stat_ensure(core, message)) {
         return;
     }
     bool has_changed;
@@ -514,18 +500,6 @@ void wp_stat_watch(struct wp_core *core, int64_t key, struct wp_slice id)
 {
     wp_list_set(core, id_group(core, id), key, true);
     wp_stat_catch_up(core, key, id);
-}
-
-void wp_stat_closure_prepare(struct wp_core *core, Wp__HomeMessage *message)
-{
-    struct wp_scan scan = {
-        .table = WP_TABLE_EARLY, .by_group = true, .group = id_group(core, wp_binary_slice(message->id))};
-    struct wp_row row;
-    for (Wp__HomeNotice *notice; (notice = head_next(core, &scan, &row));) {
-        if (is_closure_of(notice, message) && wp_stat_ensure(core, message)) {
-            message->stat->closed = notice;
-        }
-    }
 }
 
 void wp_stat_notice(struct wp_core *core, const struct wp_connection_receipt *receipt)
@@ -648,18 +622,6 @@ void wp_stat_end_queue(struct wp_core *core, enum wp_stat_end end, int64_t key, 
     Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;
     reference.message = key;
     reference.recall = ask;
-    wp_row_save(core, WP_TABLE_STATS, &row, &reference.base, wp_slice(NULL, 0));
-    core->acknowledgements_asked = false;
-}
-
-void wp_stat_forward_queue(struct wp_core *core, Wp__ForwardAsk *ask)
-{
-    if (core->is_replaying) {
-        return;
-    }
-    struct wp_row row = {.group = UNSENT_FORWARDS, .time_ms = core->now_ms};
-    Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;
-    reference.forward = ask;
     wp_row_save(core, WP_TABLE_STATS, &row, &reference.base, wp_slice(NULL, 0));
     core->acknowledgements_asked = false;
 }
@@ -905,9 +867,6 @@ int wp_stat_closing_note(struct wp_core *core, struct wp_row *row, Wp__HomeMessa
         ask.sender = reference->sender;
         ask.opened = reference->opened;
         (void)snprintf(name, sizeof name, "%lld", (long long)row.key);
-        if (reference->forward) { /* One at a time, because the next may undo it. */
-            return wp_question_ask(core, method, name, NULL, &reference->forward->base);
-        }
         const ProtobufCMessage *question = &ask.base;
         if (reference->recall) {
             question = &reference->recall->base;
@@ -926,7 +885,6 @@ void wp_stat_turn(struct wp_core *core)
                                        rpcs_open(core, UNSENT_DECLINES, "decline") == WP_OK &&
                                        rpcs_open(core, UNSENT_RECALLS, "recall") == WP_OK &&
                                        rpcs_open(core, UNSENT_CLOSES, "close") == WP_OK &&
-                                       rpcs_open(core, UNSENT_FORWARDS, "forward") == WP_OK &&
                                        rpcs_open(core, UNSENT_UNOPENED, "unopened") == WP_OK &&
                                        rpcs_open(core, UNSENT_READS, "read") == WP_OK;
     }
@@ -934,8 +892,8 @@ void wp_stat_turn(struct wp_core *core)
 
 int64_t wp_stat_unsent_count(struct wp_store *store)
 {
-    static const int64_t lists[] = {UNSENT, UNSENT_DECLINES, UNSENT_RECALLS, UNSENT_CLOSES, UNSENT_FORWARDS,
-        UNSENT_UNOPENED, UNSENT_READS};
+    static const int64_t lists[] = {
+        UNSENT, UNSENT_DECLINES, UNSENT_RECALLS, UNSENT_CLOSES, UNSENT_UNOPENED, UNSENT_READS};
     int64_t count = 0;
     for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
         count += wp_store_count(store, WP_TABLE_STATS, 0, &lists[i]);

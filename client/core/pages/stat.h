@@ -15,8 +15,6 @@
 /* Makes an incoming STAT acknowledgeable, before it is stored. Other messages are left unchanged. */
 void wp_stat_prepare(
     struct wp_core *core, Wp__HomeMessage *message, const struct wp_connection_message *delivery);
-/* Marks a resent message as closed before it is stored, if its sender has said so. */
-void wp_stat_closure_prepare(struct wp_core *core, Wp__HomeMessage *message);
 /* A copy of the stored message `key` has arrived under `wire_id`. That is empty if the copy did not pass
  * through the cluster; an acknowledgement is then not sent there until one has. */
 void wp_stat_received(struct wp_core *core, int64_t key, struct wp_slice wire_id);
@@ -68,8 +66,6 @@ enum wp_stat_end { WP_STAT_RECALL, WP_STAT_CLOSE };
 void wp_stat_end_queue(struct wp_core *core, enum wp_stat_end end, int64_t key, Wp__RecallAsk *ask);
 /* Lets the cluster's notices find the incoming page `key`, and applies those that have come. */
 void wp_stat_watch(struct wp_core *core, int64_t key, struct wp_slice id);
-/* Queues the RPC `forward`. */
-void wp_stat_forward_queue(struct wp_core *core, Wp__ForwardAsk *ask);
 /* Queues the RPC `unopened` for a STAT that has come with a notice. */
 void wp_stat_unopened_queue(struct wp_core *core, const Wp__Header *page);
 

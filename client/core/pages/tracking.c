@@ -8,6 +8,7 @@
 #include "client/core/history/messages.h"
 #include "client/core/history/preferences.h"
 #include "client/core/outbox/act_queue.h"
+#include "client/core/pages/page_people.h"
 #include "client/core/pages/stat.h"
 #include "client/core/state/questions.h"
 #include "client/core/status/home_status.h"
@@ -20,8 +21,9 @@ Wp__Purpose wp_track_purpose(struct wp_core *core, const Wp__HomeOutgoing *outgo
 {
     struct wp_row row;
     Wp__HomeMessage *message;
-    /* A letter with an ID of its own has been sent before, under that ID. */
-    bool is_first = letter->kind == WP__LETTER__KIND__TEXT && letter->id.len == 0 && !outgoing->alone &&
+    /* A letter with an ID of its own has been sent before, under that ID, unless it is raised. */
+    bool is_first = letter->kind == WP__LETTER__KIND__TEXT &&
+                    (outgoing->raises || (letter->id.len == 0 && !outgoing->alone)) &&
                     wp_message_get(core, outgoing->message, &row, &message) == WP_OK;
     if (is_first && (wp_message_is_chat(message) || message->is_announcement)) {
         return WP__PURPOSE__PURPOSE_CHAT;
@@ -52,7 +54,7 @@ static bool has_room(
 }
 
 /* Each RPC costs the cluster a commit, so messages that are opened together share one. */
-static void read_queue(struct wp_core *core, const Wp__HomeMessage *message)
+static void read_queue(struct wp_core *core, const Wp__HomeMessage *message, ProtobufCBinaryData id)
 {
     ProtobufCBinaryData ids[WP_READ_MAX];
     Wp__ReadAsk ask = WP__READ_ASK__INIT;
@@ -73,7 +75,7 @@ static void read_queue(struct wp_core *core, const Wp__HomeMessage *message)
     } else {
         row = (struct wp_row){.group = WP_LIST_UNSENT_READS, .time_ms = core->now_ms};
     }
-    ids[ask.n_ids++] = message->id;
+    ids[ask.n_ids++] = id;
     Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;
     reference.read = &ask;
     wp_row_save(core, WP_TABLE_STATS, &row, &reference.base, wp_slice(NULL, 0));
@@ -115,16 +117,10 @@ void wp_track_opened(struct wp_core *core, const struct wp_row *row, const Wp__H
     /* An integration has no keys for a read receipt, so it learns of all its messages this way. */
     bool is_automated = message->sealing == WP__SEALING__GATEWAY && !message->passed_by[0];
     if (is_automated || may_be_page(message)) {
-        read_queue(core, message);
+        read_queue(core, message, message->id);
+    }
+    if (message->first_sent_ms != 0) {
+        read_queue(core, message, wp_page_newest_id(message));
     }
     wp_act_opening_queue(core, message);
-}
-
-void wp_track_forward(struct wp_core *core, const Wp__HomeMessage *page, Wp__ForwardAsk ask)
-{
-    const Wp__Reference reference = wp_message_reference(page);
-    ask.id = reference.id;
-    ask.sender = reference.sender;
-    ask.address = wp_lend_text(wp_address_of_chat(page->chat));
-    wp_stat_forward_queue(core, &ask);
 }

@@ -13,7 +13,5 @@ Wp__Purpose wp_track_purpose(
 /* This user has opened an incoming message, here or on another device. Nothing is reported unless the cluster
  * may be waiting for that. */
 void wp_track_opened(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message);
-/* This user has passed their own page on to `ask.person`. */
-void wp_track_forward(struct wp_core *core, const Wp__HomeMessage *page, Wp__ForwardAsk ask);
 
 #endif

@@ -98,15 +98,7 @@ static bool is_party_to(const Wp__HomeMessage *page, const char *person)
     const char *address = page->original ? page->original->address : "";
     bool found = is_named_in(page, person) ||
                  strcmp(page->mine ? wp_address_of_chat(page->chat) : address, person) == 0;
-    for (size_t i = 0; page->stat && i < page->stat->n_statements && !found; i++) {
-        const Wp__HomeNotice *statement = page->stat->statements[i];
-        found = strcmp(statement->name, person) == 0 && statement->kind != WP__HOME_NOTICE__KIND__DECLINED &&
-                !statement->notice_only;
-    }
-    for (size_t i = 0; page->status && i < page->status->n_parts && !found; i++) {
-        found = page->proven >> i & 1 && strcmp(page->status->parts[i]->name, person) == 0;
-    }
-    return found;
+    return found || wp_take_is_proven(page, person);
 }
 
 static bool is_among_people(struct wp_core *core, const struct wp_thread *thread, const char *person)

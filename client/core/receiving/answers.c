@@ -158,8 +158,7 @@ void wp_answer_take(struct wp_core *core, const struct wp_connection_event *even
     }
     if (strcmp(question->method, "acknowledge") == 0 || strcmp(question->method, "decline") == 0 ||
         strcmp(question->method, "recall") == 0 || strcmp(question->method, "close") == 0 ||
-        strcmp(question->method, "forward") == 0 || strcmp(question->method, "unopened") == 0 ||
-        strcmp(question->method, "read") == 0) {
+        strcmp(question->method, "unopened") == 0 || strcmp(question->method, "read") == 0) {
         if (wp_stat_answer(core, question->name, event->error)) {
             wp_question_close(core, question);
         }

@@ -10,20 +10,19 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "client/core/history/messages.h"
-#include "client/core/outbox/act_queue.h"
 #include "client/core/outbox/outbox.h"
-#include "client/core/pages/copies.h"
 #include "client/core/pages/home.h"
 #include "client/core/pages/outcome.h"
 #include "client/core/pages/stat.h"
 #include "client/core/pages/stat_raise.h"
-#include "client/core/pages/statement.h"
 #include "client/core/pages/tracking.h"
 #include "client/core/people/groups.h"
 #include "client/core/people/names.h"
 #include "client/core/recall/recall.h"
 #include "client/core/receiving/restore_check.h"
+#include "client/core/sending/act_text.h"
 #include "client/core/state/questions.h"
+#include "client/core/status/home_status.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
@@ -123,14 +122,17 @@ static bool is_closed(const Wp__HomeMessage *message)
     return core->outgoing_count < QUEUED_MAX ? wp_outbox_add(core, &outgoing, letter) : WP_E_FULL;
 }
 
-/* Queues an open STAT for its own address, and returns whether it did. A group may have gained members, who
+/* Queues an open page for its own address, and returns whether it did. A group may have gained members, who
  * must not get its earlier messages. */
-static bool stat_raise(
-    struct wp_core *core, const Wp__HomeMessage *message, Wp__HomeOutgoing outgoing, const Wp__Letter *letter)
+static bool page_raise(
+    struct wp_core *core, const Wp__HomeMessage *message, Wp__HomeOutgoing outgoing, Wp__Letter raised)
 {
-    if (outgoing.lane != WP__LANE__STAT || wp_group_id_of_chat(message->chat)) {
+    const Wp__Letter *letter = &raised;
+    if (outgoing.lane == WP__LANE__ROUTINE || outgoing.lane != message->lane ||
+        wp_group_id_of_chat(message->chat)) {
         return false;
     }
+    raised.first_sent_ms = message->time_ms;
     outgoing.raises = true;
     if (letter->to_team) {
         outgoing.to_team = true;
@@ -171,51 +173,101 @@ static void copies_replay(struct wp_core *core, const Wp__HomeMessage *message, 
     }
 }
 
-static void message_replay(
+/* The note of a forward would arrive without its page, so the user is asked to send a new page. */
+static bool forward_refuse(struct wp_core *core, int64_t key, const Wp__HomeMessage *note)
+{
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    if (!note->thread || note->thread->n_newcomers == 0) {
+        return false;
+    }
+    for (size_t i = 0; i < note->n_people; i++) {
+        if (note->people[i]->state == WP__HOME_STATE__HOME_SENT &&
+            wp_message_introduces(note, note->people[i]->person) &&
+            wp_message_get(core, note->page_key, &row, &page) == WP_OK) {
+            wp_act_text_refuse(core, page, key, "the page is no longer tracked");
+            wp_message_change(core, &row, page, wp_slice(NULL, 0));
+            break;
+        }
+    }
+    return true;
+}
+
+static bool is_open(const struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message)
+{
+    return wp_stat_is_open(row, message) || wp_urgent_page_is_open(core, row, message);
+}
+
+/* Whether the text will go to the new home of its page, which is older and so is raised after it. */
+static bool follows_raise(struct wp_core *core, const Wp__HomeMessage *text)
+{
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    return text->link && wp_message_is_listed(text) &&
+           wp_message_get(core, text->page_key, &row, &page) == WP_OK && is_open(core, &row, page) &&
+           page->status && !wp_group_id_of_chat(page->chat) && age_s(core, page) <= WP_STAT_RAISE_AGE_MAX_S &&
+           strcmp(page->from_device, core->identity.device) == 0;
+}
+
+/* Returns whether the message is raised. A closed STAT asks nothing of those who lack it. */
+static bool message_replay(
     struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message, uint32_t ttl_default_s)
 {
-    if (is_closed(message) && wp_message_address(message).kind == WP_ADDRESS_ROLE) {
-        return; /* Whoever holds the role now has nothing to do. */
-    }
     Wp__HomeOutgoing outgoing;
     Wp__Letter letter;
-    bool open = wp_stat_is_open(row, message);
-    bool undelivered = row->state == WP__HOME_STATE__HOME_SENT && !message->recall;
+    bool open = is_open(core, row, message);
+    bool undelivered = row->state == WP__HOME_STATE__HOME_SENT && !message->recall && !is_closed(message);
     bool raised = false;
     if ((open || undelivered) && strcmp(message->from_device, core->identity.device) == 0 &&
+        !forward_refuse(core, row->key, message) &&
         replay_prepare(core, row, message, ttl_default_s, &outgoing, &letter) == WP_OK) {
-        raised = open && stat_raise(core, message, outgoing, &letter);
-        if (undelivered) {
+        raised = open && page_raise(core, message, outgoing, letter);
+        if (raised && message->lane == WP__LANE__URGENT) {
+            wp_former_home_end(core, row->key);
+        }
+        if (undelivered && !follows_raise(core, message)) {
             copies_replay(core, message, outgoing, &letter, raised);
         }
     }
     if (open && !raised) {
         wp_stat_lapse(core, row->key, true);
     }
+    return raised;
 }
 
-/* Goes back through the last week, and further until it has seen every message without a final receipt. */
+/* A page that the cluster has yet to accept gets its home in the new epoch. */
+static void page_untrack(struct wp_core *core, int64_t key, bool is_recent)
+{
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    if (wp_message_get(core, key, &row, &page) != WP_OK || row.state == WP__HOME_STATE__HOME_WAITING ||
+        page->unrecorded) {
+        return;
+    }
+    wp_page_untrack(core, key, page);
+    if (is_recent) {
+        wp_message_change_quietly(core, &row, page);
+    } else {
+        wp_row_save(core, WP_TABLE_MESSAGES, &row, &page->base, wp_slice(NULL, 0));
+    }
+}
+
 static void history_replay(struct wp_core *core, uint32_t ttl_default_s)
 {
     struct wp_scan scan = {.table = WP_TABLE_MESSAGES, .down = true};
     struct wp_row row;
-    int64_t open = wp_store_count(core->store, WP_TABLE_MESSAGES, WP__HOME_STATE__HOME_SENT, NULL);
     for (Wp__HomeMessage *message; (message = head_next(core, &scan, &wp__home_message__descriptor, &row));) {
-        if (message->status) { /* The home may have lost what that status says. */
-            wp_page_untrack(core, row.key, message);
-            wp_message_change_quietly(core, &row, message);
+        bool is_recent = age_s(core, message) < (uint64_t)LAPSE_AGE_MAX_S, is_raised = false;
+        if (is_recent || row.state == WP__HOME_STATE__HOME_SENT) {
+            wp_recall_repeat(core, &row, message);
+            is_raised = message->mine && message_replay(core, &row, message, ttl_default_s);
         }
-        wp_recall_repeat(core, &row, message);
-        bool recent = age_s(core, message) < (uint64_t)LAPSE_AGE_MAX_S;
-        if (!recent && open <= 0) {
-            return;
+        if (!is_raised && wp_page_has_home(message)) {
+            page_untrack(core, row.key, is_recent);
         }
-        open -= row.state == WP__HOME_STATE__HOME_SENT;
-        if (message->mine && (recent || row.state == WP__HOME_STATE__HOME_SENT)) {
-            message_replay(core, &row, message, ttl_default_s);
-        } else if (age_s(core, message) < (uint64_t)DAY_S) {
+        if (!message->mine && age_s(core, message) < (uint64_t)DAY_S) {
             wp_stat_acknowledge_again(core, row.key, message);
-            if (row.state == WP__HOME_STATE__HOME_SEEN) {
+            if (row.state == WP__HOME_STATE__HOME_SEEN && message->page_key == 0) {
                 wp_track_opened(core, &row, message);
             }
         }

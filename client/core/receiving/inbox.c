@@ -26,6 +26,7 @@
 #include "client/core/history/sequence.h"
 #include "client/core/keys/contacts.h"
 #include "client/core/keys/released.h"
+#include "client/core/outbox/act_queue.h"
 #include "client/core/outbox/outbox.h"
 #include "client/core/outbox/reactions.h"
 #include "client/core/pages/following.h"
@@ -372,9 +373,6 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     message.has_climbed = in->released && !in->linked && message.lane == WP__LANE__URGENT &&
                           in->sealing == WP__SEALING__DEVICE && !in->message->cover.followed &&
                           !message.unreached;
-    if (again) {
-        wp_stat_closure_prepare(core, &message);
-    }
     if (wp_notice_absorb(core, &message)) {
         return;
     }
@@ -421,6 +419,9 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     wp_restore_check_note(core, &message);
     if (page != 0 || wp_message_is_page(&message)) {
         wp_wanted_review(core);
+    }
+    if (again && is_strong && letter->first_sent_ms != 0 && message.lane != WP__LANE__ROUTINE && !in->direct) {
+        wp_page_raised(core, key, in->id, written_of(letter, message.time_ms));
     }
     if (message.stat) {
         wp_stat_received(core, key, in->direct ? wp_slice(NULL, 0) : in->id);
@@ -527,7 +528,7 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
     if (letter->resent_id.len == WP_UUID_SIZE && wp_address_valid(letter->resent_to)) {
         wp_message_resent(core, letter);
     }
-    if (letter->raised) {
+    if (letter->raised || (letter->first_sent_ms != 0 && letter->was_urgent)) {
         wp_stat_raise_copied(core, letter);
     }
 }
@@ -741,6 +742,18 @@ static bool released_take(
     return true;
 }
 
+/* The sender of a raised page gives her texts to its new home, which has yet to hear who has opened them. */
+static void opening_repeat(struct wp_core *core, const char *writer, struct wp_slice id)
+{
+    struct wp_row row;
+    Wp__HomeMessage *text;
+    char alias[WP_NAME_SIZE_MAX + 1];
+    if (!core->is_replaying && wp_core_predates_epoch(core, wp_uuid7_time_ms(id.data)) &&
+        wp_message_find(core, writer, id, &row, &text, alias) == WP_OK && wp_row_was_opened(&row, text)) {
+        wp_act_opening_queue(core, text);
+    }
+}
+
 /* Takes the message that came with a link's notice. Only a signed reply counts: anything else was not
  * written as a link. Returns false if there is none. */
 static bool link_take(struct wp_core *core, const struct wp_connection_message *notice)
@@ -757,6 +770,7 @@ static bool link_take(struct wp_core *core, const struct wp_connection_message *
     snprintf(in.device, sizeof in.device, "%s", header->sender_device);
     if (strcmp(in.sender, core->identity.user) == 0 ||
         wp_order_arrival(core, in.sender, in.id) == WP_ARRIVAL_AUTHENTICATED) {
+        opening_repeat(core, in.sender, in.id);
         return true;
     }
     if (wp_released_open(core, &released, &in.unsealed) != WP_OK || in.unsealed.proof != WP_PROOF_SIGNATURE) {
@@ -775,6 +789,12 @@ static bool link_take(struct wp_core *core, const struct wp_connection_message *
     }
     wp_order_arrived(core, in.sender, in.id, in.sealing);
     text_take(core, &in, letter);
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    /* The copy of a raised page has only its first ID. */
+    if (is_reply && core->epoch != 0 && wp_reference_find(core, letter->thread->page, &row, &page) == WP_OK) {
+        wp_page_raised(core, row.key, wp_slice(notice->link.page, WP_UUID_SIZE), 0);
+    }
     return true;
 }
 

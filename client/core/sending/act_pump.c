@@ -118,7 +118,7 @@ static bool refusal_note(struct attempt *attempt, const char *reason)
     if (!is_answer && act->kind != WP__ACT__KIND__DONE && act->kind != WP__ACT__KIND__FORWARD) {
         return false;
     }
-    if (is_answer && reason[0] && page->stat && act->basis == 0 &&
+    if (is_answer && reason[0] && page->stat && attempt->queued->text == 0 &&
         (page->stat->acknowledged_here || page->stat->declined_ms != 0)) {
         return false;
     }
@@ -408,6 +408,10 @@ static Wp__SignedAct *act_sign(struct wp_core *core, const struct attempt *attem
     reference.sender = attempt->page.sender;
     reference.id = attempt->page.id;
     act.page = &reference;
+    if (attempt->queued->ends_former) {
+        act.kind = WP__ACT__KIND__DONE;
+        act.basis = UINT32_MAX; /* Nothing that has happened there voids it. */
+    }
     if (wp_core_fail(core, wp_act_sign(&core->keys->sign, &act, &packed)) == WP_OK) {
         item.act = wp_decoded(core, &wp__signed__descriptor, wp_slice(packed.data, packed.size));
     }
@@ -470,8 +474,15 @@ static void entry_try(struct wp_core *core, struct wp_acting_page *entry)
         text_drop(core, &attempt);
         return;
     }
+    if (attempt.queued->ends_former && !wp_page_is_untracked(link->page)) {
+        attempt.page.sender = link->page->from;
+        attempt.page.id = act->page->id;
+        attempt.page.address = wp_lend_text(wp_address_of_chat(link->page->chat));
+        rpc_open(core, &attempt);
+        return;
+    }
     if (act->kind == WP__ACT__KIND__LEAVE || (wp_page_is_untracked(link->page) && !attempt.queued->recalls)) {
-        act_refuse(core, &attempt, untracked, true); /* Only release 0.6.0 has queued a LEAVE. */
+        act_refuse(core, &attempt, untracked, true);
         return;
     }
     if (!is_for_home) {
@@ -587,6 +598,9 @@ static void answer_take(
     if (wp_link_refusal_is_temporary(event)) {
         link->entry->tries = MAX(link->entry->tries, 1);
         wp_link_postpone(core, link->entry);
+    } else if (attempt->queued->ends_former) {
+        act_end(core, attempt);
+        page_save(core, attempt);
     } else if (event->error == WP_E_NOT_FOUND) {
         unknown_handle(core, attempt);
     } else if (attempt->queued->recalls) {

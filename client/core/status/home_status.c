@@ -318,16 +318,13 @@ enum wp_manner wp_work_manner(const struct wp_core *, const Wp__HomeMessage *, c
 
 bool wp_home_claim_is_unproven(const struct wp_core *core, const Wp__HomeMessage *page, const char *person)
 {
-    const Wp__HomeStat *stat = wp_stat_of(page);
-    for (size_t i = 0; i < stat->n_statements; i++) {
-        if (strcmp(stat->statements[i]->name, person) == 0 && wp_stat_has_taker(stat, person)) {
-            return false;
-        }
+    if (wp_take_is_proven(page, person)) {
+        return false;
     }
     for (size_t i = 0; page->status && i < page->status->n_parts; i++) {
         const Wp__PagePart *part = page->status->parts[i];
         if (strcmp(part->name, person) == 0 && strcmp(person, core->identity.user) != 0) {
-            return wp_page_part_needs_proof(part) && !(page->proven >> i & 1) &&
+            return wp_page_part_needs_proof(part) &&
                    wp_time_distance_ms(core->now_ms, part->time_ms) >= SIGNATURE_WAIT_MS;
         }
     }

@@ -40,6 +40,22 @@ bool wp_stat_has_taker(const Wp__HomeStat *stat, const char *person)
     return false;
 }
 
+bool wp_take_is_proven(const Wp__HomeMessage *page, const char *person)
+{
+    for (size_t i = 0; page->status && i < page->status->n_parts; i++) {
+        if (page->proven >> i & 1 && strcmp(page->status->parts[i]->name, person) == 0) {
+            return true;
+        }
+    }
+    for (size_t i = 0; page->stat && i < page->stat->n_statements; i++) {
+        const Wp__HomeNotice *said = page->stat->statements[i];
+        if (is_acknowledgement(said) && !said->notice_only && strcmp(said->name, person) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool wp_stat_has_answer(const Wp__HomeStat *stat, Wp__HomeNotice__Kind least)
 {
     return stat->answer && stat->answer->kind >= least;
@@ -138,32 +154,34 @@ static json_t *own_decline_json(const Wp__HomeStat *stat)
 
 /* {"person", "name", "time"}, and "verified" if more than the cluster's word shows that the person said it.
  */
-static json_t *notice_json(struct wp_core *core, const Wp__HomeStat *stat, const Wp__HomeNotice *notice)
+static json_t *notice_json(struct wp_core *core, const Wp__HomeMessage *message, const Wp__HomeNotice *notice)
 {
+    const Wp__HomeStat *stat = message->stat;
     json_t *out = json_pack("{s:s, s:I}", "person", notice->name, "time", (json_int_t)notice->time_ms);
     wp_name_add(core, out, "name", notice->name);
     bool given_here = stat->acknowledged_here && strcmp(notice->name, core->identity.user) == 0;
     if (given_here || notice->signed_for[0] ||
-        wp_notices_have(stat->statements, stat->n_statements, notice)) {
+        (is_acknowledgement(notice) && wp_take_is_proven(message, notice->name))) {
         json_object_set_new(out, "verified", json_true());
     }
     return out;
 }
 
 static json_t *notices_json(
-    struct wp_core *core, const Wp__HomeStat *stat, Wp__HomeNotice *const *notices, size_t count)
+    struct wp_core *core, const Wp__HomeMessage *message, Wp__HomeNotice *const *notices, size_t count)
 {
     json_t *list = json_array();
     for (size_t i = 0; i < count; i++) {
-        json_array_append_new(list, notice_json(core, stat, notices[i]));
+        json_array_append_new(list, notice_json(core, message, notices[i]));
     }
     return list;
 }
 
-static json_t *answer_json(struct wp_core *core, const Wp__HomeStat *stat)
+static json_t *answer_json(struct wp_core *core, const Wp__HomeMessage *message)
 {
+    const Wp__HomeStat *stat = message->stat;
     const Wp__HomeNotice *answer = stat->answer;
-    json_t *out = notice_json(core, stat, answer);
+    json_t *out = notice_json(core, message, answer);
     json_object_set_new(out, "by", json_string(wp_stat_roles[answer->kind]));
     if (answer->notice_only) {
         json_object_set_new(out, "notice_only", json_true());
@@ -208,10 +226,10 @@ void wp_stat_json_add(
         }
     }
     if (stat->n_declines > 0) {
-        json_object_set_new(out, "declined", notices_json(core, stat, stat->declines, stat->n_declines));
+        json_object_set_new(out, "declined", notices_json(core, message, stat->declines, stat->n_declines));
     }
     if (stat->n_takers > 0) {
-        json_object_set_new(out, "takers", notices_json(core, stat, stat->takers, stat->n_takers));
+        json_object_set_new(out, "takers", notices_json(core, message, stat->takers, stat->n_takers));
     }
     if (stat->n_covers > 0) {
         json_object_set_new(out, "told", told_json(core, stat));
@@ -225,7 +243,7 @@ void wp_stat_json_add(
             json_pack("{s:I, s:s*}", "time", (json_int_t)stat->closed->time_ms, "by",
                 stat->closed->by_sender ? "sender" : NULL));
     } else if (stat->answer) {
-        json_object_set_new(out, "acknowledged", answer_json(core, stat));
+        json_object_set_new(out, "acknowledged", answer_json(core, message));
     }
     if (stat->close_ms && unanswered && !stat->closed) {
         const char *unsent = stat->close_error ? refusal_name(stat->close_error) : "queued";

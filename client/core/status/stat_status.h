@@ -47,5 +47,8 @@ bool wp_stat_is_delayed(const struct wp_row *row, const Wp__HomeMessage *message
 /* Adds the members about acknowledgement to a message's JSON. */
 void wp_stat_json_add(
     struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message, json_t *out);
+/* Whether the person's signed act, or their acknowledgement on the direct path, shows that they took the
+ * page. */
+bool wp_take_is_proven(const Wp__HomeMessage *page, const char *person);
 
 #endif

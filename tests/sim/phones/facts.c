@@ -313,9 +313,22 @@ bool sim_post_is_void(const struct sim_post *post)
     return post->is_withdrawn || post->page->is_withdrawn || post->page->correction;
 }
 
+void sim_post_continue(struct sim_post *post, const char *address, const char *text)
+{
+    post->kind = SIM_POST_FIRST;
+    post->page = post;
+    post->follows = post->former_readers = 0;
+    (void)snprintf(post->to, sizeof post->to, "%s", address);
+    (void)snprintf(post->text, sizeof post->text, "%s", text);
+    named_extend();
+}
+
 void sim_forward_note(const struct sim_post *forward, bool is_instead)
 {
     struct sim_post *page = forward->page;
+    if (page == forward) {
+        return; /* It has begun a new page. */
+    }
     uint32_t writer = sim_person_bit(forward->writer);
     uint32_t reader = sim_person_bit(forward->to);
     page->forwarded |= reader;

@@ -107,5 +107,7 @@ void sim_cover_add(const char *address, const char *cover);
 uint32_t sim_first_cover(const char *address);
 /* Whether it is a person's urgent page under the policy urgent_climbs. */
 bool sim_post_climbs(const struct sim_post *page);
+/* The reply or forward has begun a new page instead, which quotes the old one. */
+void sim_post_continue(struct sim_post *post, const char *address, const char *text);
 
 #endif

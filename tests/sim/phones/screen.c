@@ -162,6 +162,9 @@ static void standing_append(struct line *line, const json_t *message)
     if (caution && !wp_json_is(caution, "code", "written")) { /* "Written at" is only a time. */
         line_append(line, " | caution: %s", wp_json_text(caution, "text"));
     }
+    if (json_object_get(message, "first_sent")) {
+        line_append(line, " | Sent again");
+    }
     if (wp_json_true(message, "has_later_report")) {
         line_append(line, " | Later report exists");
     }

@@ -41,6 +41,9 @@ static struct sim_post *post_write(
         const json_t *message = json_object_get(reply, json_object_get(reply, "reply") ? "reply" : "message");
         field_copy(post->id, sizeof post->id, wp_json_text(message, "id"));
         field_copy(post->lane, sizeof post->lane, wp_json_text(message, "lane"));
+        if (wp_json_true(reply, "continued")) {
+            sim_post_continue(post, wp_json_text(message, "chat"), wp_json_text(message, "text"));
+        }
     }
     return post;
 }
@@ -385,6 +388,15 @@ static void post_act(const struct sim_step *step)
     page_close(step, found);
 }
 
+static void text_continue(const struct sim_step *step)
+{
+    json_t *found = page_open(step);
+    if (found) {
+        sim_use_succeeded(step->phone, sim_phone_ask(step->phone, "continue", "{s:s}", "id", step->post->id));
+    }
+    page_close(step, found);
+}
+
 static void warning_dismiss(const struct sim_step *step)
 {
     json_t *found = page_open(step);
@@ -516,6 +528,7 @@ const struct sim_verb sim_page_verbs[] = {
     {"PHONE adds USER to POST [TEXT] [as NAME]", page_forward},
     {"PHONE corrects POST to TEXT [as NAME]", page_correct},
     {"PHONE withdraws|closes|likes POST", post_act},
+    {"PHONE sends POST as a new page", text_continue},
     {"PHONE dismisses POST", warning_dismiss},
     {"PHONE reads ADDRESS", chat_read},
     {"PHONE mutes ADDRESS until TIME", chat_mute},

@@ -4,6 +4,7 @@
 
 #include "base/json.h"
 #include "tests/sim/cluster.h"
+#include "tests/sim/disaster.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/phones/admin.h"
 #include "tests/sim/phones/hospital.h"
@@ -283,6 +284,15 @@ static void system_cancel(const struct sim_step *step)
         id);
 }
 
+static void backup_use(const struct sim_step *step)
+{
+    if (sim_step_has(step, "makes")) {
+        sim_backup_make();
+    } else {
+        sim_backup_restore();
+    }
+}
+
 static void time_pass(const struct sim_step *step)
 {
     (void)step;
@@ -308,6 +318,8 @@ const struct sim_verb sim_setup_verbs[] = {
     {"operator adds|removes LIST to|from TEAM", members_change},
     {"operator locks|unlocks PHONE", phone_lock},
     {"operator ends the session of PHONE", session_end},
+    {"operator makes a backup", backup_use},
+    {"operator restores the cluster", backup_use},
     {"operator deactivates USER", user_deactivate},
     {"SYSTEM reports to ADDRESS [routine|urgent|stat] TEXT [with key KEY] [of|correcting order ORDER] as NAME",
         system_report},
