@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "client/cli/label.h"
 #include "client/cli/show.h"
+#include "client/cli/show_page.h"
 #include "client/cli/text.h"
 
 #define HEADING_COLUMNS 50U
@@ -60,6 +61,11 @@ static void entry_append(char out[WP_CARRIED_SIZE], const char *lead, const json
     wp_show_append(out, WP_CARRIED_SIZE, "\n%s%s, %s", lead, writer, time);
     if (wp_show_caution(message, caution)) {
         wp_show_append(out, WP_CARRIED_SIZE, " [%s]", caution);
+    }
+    char context[WP_LINE_SIZE] = "";
+    wp_show_context(context, message, WP_WHOLE_COLUMNS);
+    if (context[0]) {
+        wp_show_append(out, WP_CARRIED_SIZE, " %.*s", (int)strlen(context) - 1, context);
     }
     if (json_object_get(quote, "key") && !wp_json_true(quote, "implied")) {
         wp_show_append(out, WP_CARRIED_SIZE, ", answering \"");

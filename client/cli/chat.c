@@ -319,9 +319,10 @@ static void sent_take(struct wp_chat *chat, const json_t *request, json_t *messa
 {
     char name[WP_ADDRESS_SIZE];
     wp_chat_draft_name(chat, name);
-    if (wp_show_work(message) && chat->mode == WP_CHAT_TALK && chat->edit.size == 0 &&
+    bool is_correction = wp_json_true(message, "correction");
+    if ((wp_show_work(message) || is_correction) && chat->mode == WP_CHAT_TALK && chat->edit.size == 0 &&
         wp_json_is(json_object_get(request, "context"), "name", name)) {
-        wp_chat_open(chat, "", wp_json_number(message, "key"));
+        wp_chat_open(chat, "", wp_json_number(message, is_correction ? "page_key" : "key"));
     }
     message_take(chat, message);
     wp_chat_statuses_ask(chat);

@@ -40,6 +40,11 @@ bool wp_compose_is_urgent(const struct wp_chat *chat)
     return wp_json_true(wp_show_work(chat->subject), "starts_urgent");
 }
 
+bool wp_compose_asks_manner(const struct wp_chat *chat)
+{
+    return chat->choice == WP_CHAT_UNCHOSEN && wp_json_true(wp_show_work(chat->subject), "chooses_manner");
+}
+
 bool wp_compose_is_outsider(const struct wp_chat *chat)
 {
     const json_t *teams = json_object_get(chat->state, "teams");
@@ -101,21 +106,35 @@ void wp_compose_recipients(const struct wp_chat *chat, char ret_text[WP_LINE_SIZ
     }
 }
 
+/* For the draft of a page's STAT or correction. */
+static void new_text_describe(const struct wp_chat *chat, char text[WP_LINE_SIZE])
+{
+    const char *photo = chat->photo ? " with the same photo" : "";
+    if (chat->purpose == WP_CHAT_FOR_STAT) {
+        wp_show_append(text, WP_LINE_SIZE, "A new STAT with the page's messages%s. Type what is new.",
+            chat->photo ? " and photo" : "");
+    } else if (chat->corrects_in_place) {
+        wp_show_append(text, WP_LINE_SIZE,
+            "This%s replaces the page's text. Its answers stay under the old text.", photo);
+    } else {
+        wp_show_append(text, WP_LINE_SIZE,
+            "This recalls the page and all that you wrote on it, and sends a new page%s.", photo);
+    }
+}
+
 void wp_compose_describe(const struct wp_chat *chat, char ret_text[WP_LINE_SIZE])
 {
     char quote[WP_LINE_SIZE];
     ret_text[0] = '\0';
     if (chat->place.page_key && chat->place.name[0]) {
-        wp_show_append(ret_text, WP_LINE_SIZE,
-            chat->purpose == WP_CHAT_FOR_STAT
-                ? "A new STAT with the page's messages%s. Type what is new."
-                : "A new page%s replaces yours. Its answers stay under the old text.",
-            !chat->photo                        ? ""
-            : chat->purpose == WP_CHAT_FOR_STAT ? " and photo"
-                                                : " with the same photo");
+        new_text_describe(chat, ret_text);
         return;
     }
     if (wp_chat_on_page(chat)) {
+        if (chat->subject && chat->heading != wp_json_number(wp_show_work(chat->subject), "heading")) {
+            wp_show_append(ret_text, WP_LINE_SIZE,
+                "The page was corrected after you began. This stays with the old text.\n");
+        }
         wp_show_away(ret_text, chat->page, chat->names);
     } else if (wp_json_true(chat->selected, "non_member") && !wp_json_true(chat->selected, "mine")) {
         wp_show_append(ret_text, WP_LINE_SIZE, "%s is not in this team, and will not see this.\n",
@@ -138,6 +157,10 @@ void wp_compose_move(struct wp_chat *chat, json_t *request)
         "choice", (int)chat->choice, "quote", chat->selected);
     json_object_update(context, json_object_get(request, "context"));
     json_object_set_new(request, "context", context);
+    if (wp_chat_on_page(chat) && chat->heading != 0) {
+        json_object_set_new(request, "heading", json_integer(chat->heading));
+        json_object_set_new(context, "heading", json_integer(chat->heading));
+    }
     json_object_set_new(request, "text", json_string(chat->edit.text));
     wp_edit_keep(&chat->edit);
     wp_chat_draft_keep(chat);
@@ -201,6 +224,9 @@ void wp_compose_enter(struct wp_chat *chat)
     } else if (on_page && needs_take(chat->subject)) {
         chat->asks_send = true;
         WP_CHAT_NOTICE(chat, "Not sent yet.  Ctrl-G send and take it  Ctrl-Y send without taking  Esc back");
+    } else if (on_page && wp_compose_asks_manner(chat)) {
+        chat->asks_send = true;
+        WP_CHAT_NOTICE(chat, "Not sent yet.  Ctrl-Y send  Tab send urgently  Esc back");
     } else {
         wp_compose_send(chat, false);
     }

@@ -22,6 +22,8 @@ bool wp_compose_has_text(const struct wp_chat *chat);
 bool wp_compose_is_asker(const struct wp_chat *chat);
 /* Whether a text on the open page would be urgent: as the user has chosen, or else as the page starts. */
 bool wp_compose_is_urgent(const struct wp_chat *chat);
+/* Whether Enter has to ask if the reply is urgent. */
+bool wp_compose_asks_manner(const struct wp_chat *chat);
 /* Whether the open chat is a team's that the user is not in; and whether a routine text there is a page. */
 bool wp_compose_is_outsider(const struct wp_chat *chat);
 bool wp_compose_asks_team(const struct wp_chat *chat);

@@ -115,7 +115,7 @@ static json_t *alert_find(const struct wp_chat *chat, const char *list, const ch
     {
         json_int_t key = wp_json_number(message, wp_show_work(message) ? "key" : "page_key");
         const json_t *work = wp_show_work(message);
-        bool has_alert = strcmp(alert, "unseen") == 0 ? wp_json_true(work, alert) : wp_json_is(work, "alert", alert);
+        bool has_alert = wp_json_true(work, alert) || (wp_json_is(work, "alert", alert) && !wp_json_true(work, "owes_correction"));
         if (has_alert && key != open && key != wp_json_number(chat->finishing, "key")) {
             return message;
         }
@@ -159,7 +159,11 @@ static int banner_draw(struct wp_chat *chat, struct wp_canvas *canvas, int row, 
     const struct wp_area area = {row, row + (canvas->rows >= 16 ? 2 : 1), 1, canvas->columns};
     bool is_stat = wp_json_is(wp_show_work(message), "alert", "answer") || wp_json_true(wp_show_work(message), "unseen");
     wp_show_status(message, words);
-    wp_show_append(text, sizeof text, "%s%s  ", is_focused(chat) ? "ANOTHER PAGE: " : "", is_stat ? "STAT" : words);
+    const char *label = is_stat ? "STAT" : words;
+    if (wp_json_true(wp_show_work(message), "owes_correction")) {
+        label = is_stat ? "Corrected STAT" : "Corrected";
+    }
+    wp_show_append(text, sizeof text, "%s%s  ", is_focused(chat) ? "ANOTHER PAGE: " : "", label);
     if (!is_focused(chat)) {
         wp_chat_previewed(chat, message);
         wp_show_excerpt(text, message, 24);
@@ -181,7 +185,7 @@ static int banners_draw(struct wp_chat *chat, struct wp_canvas *canvas)
 {
     json_t *call = alert_find(chat, "pages", "call");
     json_t *alerts[] = {alert_find(chat, "pages", "answer"), alert_find(chat, "pages", "unseen"),
-        alert_find(chat, "pages", "changed"), call ? call : alert_find(chat, "delayed", "")};
+        alert_find(chat, "pages", "owes_correction"), alert_find(chat, "pages", "changed"), call ? call : alert_find(chat, "delayed", "")};
     bool can_answer = alerts[0] && !is_focused(chat);
     int row = 0;
     chat->banner_key = chat->warning_key = 0;

@@ -162,7 +162,10 @@ void wp_chat_key(struct wp_chat *chat, uint32_t key)
             wp_chat_select(chat, NULL);
         }
         wp_chat_keep(&chat->proposal, NULL);
-    } else if (was_asked && (key == WP_KEY_AGREE || key == WP_KEY_ESCAPE || (key == WP_KEY_TAKE && chat->edit.size > 0))) {
+    } else if (was_asked && key == WP_KEY_TAB && wp_compose_asks_manner(chat)) {
+        chat->choice = WP_CHAT_PRESSING;
+        wp_compose_send(chat, false);
+    } else if (was_asked && (key == WP_KEY_AGREE || key == WP_KEY_ESCAPE || (key == WP_KEY_TAKE && chat->edit.size > 0 && !wp_compose_asks_manner(chat)))) {
         if (key == WP_KEY_AGREE || (key == WP_KEY_TAKE && wp_page_answer(chat, "take"))) {
             wp_compose_send(chat, false);
         }

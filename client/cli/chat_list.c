@@ -185,6 +185,9 @@ static const char *heading_of(const struct wp_chat *chat, size_t index)
 static json_t *sequel_of(const json_t *row)
 {
     json_t *reply = json_object_get(row, "last_reply");
+    if (json_object_get(reply, "crossed")) {
+        return reply;
+    }
     if (wp_json_true(row, "mine") && wp_show_new(reply) && !json_object_get(wp_show_work(row), "reason")) {
         return reply;
     }

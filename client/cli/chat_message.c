@@ -107,6 +107,16 @@ static void preface(struct pen *pen, const json_t *message)
         say(&outer, outer.indent, WP_LOOK_FAINT, text, strlen(text));
         outer.row++;
     }
+    wp_show_heading(message, WP_WHOLE_COLUMNS, text);
+    if (text[0]) {
+        paragraph(&outer, WP_LOOK_WARNING, text, 0);
+        outer.row++;
+    }
+    wp_show_crossing(message, WP_WHOLE_COLUMNS, text);
+    if (text[0]) {
+        paragraph(&outer, WP_LOOK_WARNING, text, 0);
+        outer.row++;
+    }
     pen->row = outer.row;
 }
 
@@ -190,7 +200,7 @@ static void card(struct pen *pen, const json_t *page, enum wp_look look, const c
     pen->row++;
     wp_show_standing(page, pen->style->names, true, text);
     column = say(pen, pen->indent, wp_show_failed(page) ? WP_LOOK_FAILED : WP_LOOK_PLAIN, text, strlen(text)) + 2;
-    const char *later = wp_show_later(page);
+    const char *later = json_object_get(page, "headings") ? "Corrected" : wp_show_later(page);
     if (later[0]) {
         column = say(pen, column, WP_LOOK_WARNING, later, strlen(later)) + 2;
     }
@@ -222,7 +232,9 @@ int wp_message_draw(
     struct tm time = day_of(message);
     char text[40];
     above(&pen, message, previous);
-    preface(&pen, message);
+    if (!json_object_get(message, "headings")) { /* A card has only a mark. */
+        preface(&pen, message);
+    }
     strftime(text, sizeof text, is_selected ? "%H:%M>" : "%H:%M", &time);
     say(&pen, left, is_selected ? WP_LOOK_CHOSEN : WP_LOOK_FAINT, text, strlen(text));
     say(&pen, left + TIME_COLUMNS, mine ? WP_LOOK_PLAIN : WP_LOOK_STRONG, name,

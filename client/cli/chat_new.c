@@ -59,6 +59,7 @@ void wp_chat_new_begin(struct wp_chat *chat, enum wp_chat_purpose purpose)
     wp_chat_leave(chat);
     chat->mode = WP_CHAT_NAME;
     chat->purpose = purpose;
+    chat->corrects_in_place = wp_json_true(wp_show_work(page), "corrects_in_place");
     wp_chat_keep(&chat->photo, NULL);
     if ((purpose == WP_CHAT_FOR_STAT || purpose == WP_CHAT_FOR_CORRECTION) &&
         json_object_get(page, "photo")) {

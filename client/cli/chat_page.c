@@ -21,6 +21,9 @@ void wp_page_drawn(struct wp_chat *chat, json_t *page, bool is_whole)
     }
     chat->subject_seen = is_whole || (is_same && chat->subject_seen);
     wp_chat_keep(&chat->subject, json_incref(page));
+    if (wp_chat_on_page(chat) && (chat->edit.size == 0 || chat->heading == 0)) {
+        chat->heading = wp_json_number(wp_show_work(page), "heading");
+    }
 }
 
 /* The request `verb` about `page`. Its context names the page in case of a refusal. */
@@ -29,8 +32,9 @@ static json_t *request_make(const char *verb, const json_t *page)
     char excerpt[WP_LINE_SIZE] = "";
     wp_show_excerpt(excerpt, page, EXCERPT_COLUMNS);
     json_t *version = strcmp(verb, "finish") == 0 ? json_object_get(wp_show_work(page), "version") : NULL;
-    return json_pack("{s:s, s:I, s:O*, s:{s:o*}}", "do", verb, "key", wp_json_number(page, "key"), "version",
-        version, "context", "page", json_string(excerpt));
+    return json_pack("{s:s, s:I, s:O*, s:O*, s:{s:o*}}", "do", verb, "key", wp_json_number(page, "key"),
+        "version", version, "heading", json_object_get(wp_show_work(page), "heading"), "context", "page",
+        json_string(excerpt));
 }
 
 /* Whether a key may answer the subject now. If its text has not been shown yet, this shows it. */

@@ -102,6 +102,7 @@ void wp_chat_draft_keep(struct wp_chat *chat)
         json_t *quote = wp_show_work(chat->selected) ? NULL : chat->selected;
         json_t *draft = json_pack("{s:s, s:i, s:i, s:O?}", "text", chat->edit.text, "lane", (int)chat->lane,
             "choice", (int)chat->choice, "quote", quote);
+        json_object_set_new(draft, "heading", chat->heading ? json_integer(chat->heading) : NULL);
         json_object_update_missing(draft, json_object_get(chat->drafts, name));
         json_object_set_new(chat->drafts, name, draft);
     } else if (chat->mode == WP_CHAT_TALK) {
@@ -121,6 +122,7 @@ void wp_chat_draft_show(struct wp_chat *chat)
     wp_edit_set(&chat->edit, wp_json_text(draft, "text"));
     chat->lane = (enum wp_chat_lane)wp_json_number(draft, "lane");
     chat->choice = (enum wp_chat_choice)wp_json_number(draft, "choice");
+    chat->heading = wp_json_number(draft, "heading");
     wp_chat_select(chat, json_is_object(quote) ? quote : NULL);
 }
 

@@ -44,6 +44,7 @@ struct wp_chat {
     json_t *profile; /* Or `role`. */
     json_t *page;
     json_t *photo;   /* Of the page that is sent as a STAT or corrected. */
+    bool corrects_in_place; /* As in the `work` of the page that is being corrected. */
     json_t *details; /* They cover the screen. `texts` is added: the messages to show in full. */
     int details_top; /* Rows that are scrolled away. */
     int details_seen; /* Rows from the first on that have been on the screen. */
@@ -75,6 +76,7 @@ struct wp_chat {
     json_t *selected; /* The message to quote, or the card to open; or NULL. */
     enum wp_chat_lane lane;
     enum wp_chat_choice choice;
+    json_int_t heading; /* Of the open page, when the typed text was begun; 0: not drawn yet. */
     struct wp_edit edit;
 
     json_t *subject;        /* The page that Take acts on, as it was last drawn; or NULL. */
@@ -88,7 +90,7 @@ struct wp_chat {
     char notice[WP_LINE_SIZE];  /* until the next key */
     char refusal[WP_LINE_SIZE]; /* Of an action on a page. It stays until Esc, because it can come unexpectedly. */
     json_t *proposal;           /* The request that the notice asks to confirm with Ctrl-Y; or NULL. */
-    bool asks_send;             /* The notice asks whether the reply takes its page, or whether to nudge. */
+    bool asks_send;             /* The notice asks whether the reply takes its page or is urgent, or whether to nudge. */
     bool over;
     char why[400];
 };

@@ -265,6 +265,14 @@ void wp_message_print(const struct wp_command *command, struct wp_talk *talk, co
         wp_show_quote(quote, line);
         puts(line);
     }
+    wp_show_heading(message, WP_WHOLE_COLUMNS, line);
+    if (line[0]) {
+        printf("┌ %s\n", line);
+    }
+    wp_show_crossing(message, WP_WHOLE_COLUMNS, line);
+    if (line[0]) {
+        printf("┌ %s\n", line);
+    }
     wp_show_time(wp_show_written_ms(message), when);
     if (json_object_get(message, "change")) {
         wp_label_chat(message, line);
@@ -390,6 +398,10 @@ void wp_home_previewed(const struct wp_command *command, struct wp_talk *talk, c
     if (!command->json && wp_show_new(message)) {
         wp_talk_ask(talk, json_pack("{s:s, s:I}", "do", "previewed", "key", wp_json_number(message, "key")),
             NULL, text, sizeof text);
+    }
+    if (!command->json && json_object_get(message, "headings")) { /* The text was that of a correction. */
+        json_int_t heading = wp_json_number(wp_show_work(message), "heading");
+        wp_talk_ask(talk, json_pack("{s:s, s:I}", "do", "previewed", "key", heading), NULL, text, sizeof text);
     }
 }
 

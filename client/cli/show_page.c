@@ -10,6 +10,7 @@
 #include "client/cli/text.h"
 #include "proto/address.h"
 
+#define CONTEXT_COLUMNS 45U
 #define QUOTE_COLUMNS 50U
 #define EXCERPT_BYTES 800U
 
@@ -151,6 +152,51 @@ void wp_show_standing(const json_t *page, json_t *names, bool is_brief, char ret
     }
 }
 
+static void words_append(char text[WP_LINE_SIZE], const char *lead, const char *words, unsigned columns)
+{
+    char *clean = wp_text_clean(words, strnlen(words, EXCERPT_BYTES), false);
+    if (clean) {
+        size_t size = wp_text_fit(clean, strlen(clean), columns);
+        wp_show_append(text, WP_LINE_SIZE, "%s%.*s%s", lead, (int)size, clean, clean[size] ? "…" : "");
+        explicit_bzero(clean, strlen(clean));
+    }
+    free(clean);
+}
+
+void wp_show_heading(const json_t *message, unsigned columns, char ret_text[WP_LINE_SIZE])
+{
+    const json_t *earlier = json_object_get(message, "headings"),
+                 *heading = json_object_get(message, "heading");
+    ret_text[0] = '\0';
+    if (earlier) {
+        heading = json_array_get(earlier, json_array_size(earlier) - 1);
+        words_append(ret_text, "Corrected. It was: ", wp_json_text(heading, "text"), columns);
+    } else if (wp_json_true(message, "correction")) {
+        wp_show_append(ret_text, WP_LINE_SIZE, "%s", heading ? "Earlier correction" : "Correction");
+    } else if (heading) {
+        words_append(ret_text, "About the earlier text: ", wp_json_text(heading, "text"), columns);
+    }
+}
+
+void wp_show_crossing(const json_t *message, unsigned columns, char ret_text[WP_LINE_SIZE])
+{
+    ret_text[0] = '\0';
+    words_append(ret_text, "", wp_json_text(json_object_get(message, "crossed"), "note"), columns);
+}
+
+void wp_show_context(char text[WP_LINE_SIZE], const json_t *message, unsigned columns)
+{
+    char heading[WP_LINE_SIZE], crossing[WP_LINE_SIZE];
+    wp_show_heading(message, columns / 3, heading);
+    wp_show_crossing(message, columns, crossing);
+    if (heading[0] && !wp_show_work(message)) {
+        wp_show_append(text, WP_LINE_SIZE, "(%s) ", heading);
+    }
+    if (crossing[0]) {
+        wp_show_append(text, WP_LINE_SIZE, "(%s) ", crossing);
+    }
+}
+
 void wp_show_excerpt(char text[WP_LINE_SIZE], const json_t *message, unsigned columns)
 {
     char caution[WP_STATUS_SIZE];
@@ -158,6 +204,7 @@ void wp_show_excerpt(char text[WP_LINE_SIZE], const json_t *message, unsigned co
     if (caution[0] || wp_json_true(message, "unauthenticated")) { /* A quotation has only the flag. */
         wp_show_append(text, WP_LINE_SIZE, "(%s) ", caution[0] ? caution : "sender not verified");
     }
+    wp_show_context(text, message, CONTEXT_COLUMNS);
     char *whole = wp_show_text(message, false);
     if (whole) {
         size_t size = wp_text_fit(whole, strnlen(whole, EXCERPT_BYTES), columns);
@@ -234,6 +281,9 @@ bool wp_show_rings(const json_t *event, json_int_t *alert_key)
     const json_t *work = wp_show_work(message), *delayed = json_object_get(message, "delayed");
     if (wp_json_true(event, "quiet") || wp_json_true(event, "muted")) {
         return false;
+    }
+    if (wp_json_true(message, "correction")) {
+        return wp_show_new(message);
     }
     if (wp_json_is(work, "alert", "answer")) {
         return wp_show_new(message) || wp_show_failed(message);

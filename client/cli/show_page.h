@@ -17,7 +17,16 @@ void wp_show_route(const json_t *message, json_t *names, char ret_text[WP_LINE_S
 /* A page's status, with how far it has come or why it was declined. If `is_brief`, those replace a status
  * that adds nothing to them. */
 void wp_show_standing(const json_t *page, json_t *names, bool is_brief, char ret_text[WP_LINE_SIZE]);
-/* Adds the caution, and the text up to `columns`, to `text`. */
+#define WP_WHOLE_COLUMNS 300U
+
+/* What a corrected page said before, or to which earlier heading a text belongs, cut at `columns`. */
+void wp_show_heading(const json_t *message, unsigned columns, char ret_text[WP_LINE_SIZE]);
+/* "Written before Marta saw: RR 8", cut at `columns`. */
+void wp_show_crossing(const json_t *message, unsigned columns, char ret_text[WP_LINE_SIZE]);
+/* Adds those two of a reply to `text`, each in parentheses. They precede its text, so that no cut loses them.
+ */
+void wp_show_context(char text[WP_LINE_SIZE], const json_t *message, unsigned columns);
+/* Adds the caution, the context, and the text up to `columns`, to `text`. */
 void wp_show_excerpt(char text[WP_LINE_SIZE], const json_t *message, unsigned columns);
 /* "┌ bob: Any bleeding?", for the member `quote` of a message, or for a message that is to be quoted. */
 void wp_show_quote(const json_t *quote, char ret_text[WP_LINE_SIZE]);

@@ -324,6 +324,9 @@ static void row_print(const struct wp_command *command, struct wp_talk *talk, co
         printf("%9s[%s]  %s\n", "", status, wp_json_text(row, "id"));
     }
     const json_t *follow_up = json_object_get(row, "follow_up");
+    if (json_object_get(json_object_get(row, "last_reply"), "crossed")) {
+        follow_up = json_object_get(row, "last_reply");
+    }
     if (follow_up) {
         wp_home_previewed(command, talk, follow_up);
         wp_show_follow_up(follow_up, 60, text);

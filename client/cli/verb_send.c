@@ -443,7 +443,7 @@ static void open_pages_print(struct wp_talk *talk, const json_t *message)
     if (caller) {
         fprintf(stderr, "! a STAT from %s is still not taken; to see it, run: wardpost ack\n", caller);
     }
-    if (is_open && !json_object_get(message, "page_key") && !json_object_get(message, "corrects")) {
+    if (is_open && !json_object_get(message, "page_key")) {
         fprintf(stderr, "this is not a reply to a page; to answer one, use --reply-to ID\n");
     }
     json_decref(pages);
@@ -497,7 +497,11 @@ int wp_send_run(const struct wp_command *command, struct wp_talk *talk, const ch
         if (kind == WP_ADDRESS_ROLE || !chat[0]) {
             people_duty_print(talk, chat, message);
         }
-        open_pages_print(talk, message);
+        if (json_object_get(answer, "recalled")) {
+            fprintf(stderr, "! the page could not be corrected in place, so it and your replies were recalled; this is a new page\n");
+        } else {
+            open_pages_print(talk, message);
+        }
         exit_code = outcome_print(command, talk, chat, message);
         if (kind == WP_ADDRESS_USER && command->lane == WP__LANE__STAT) {
             covers_print(talk, message);

@@ -58,7 +58,7 @@ const struct wp_verb wp_verbs[] = {
         "ring the other side of a page again\nYou are told to call if they do not open it in time.",
         "wardpost nudge ID", 0, wp_person_nudge, NULL},
     {WP_GROUP_MESSAGES, "correct", "ID [TEXT...]", 1, -1,
-        "replace a page that you sent\nTEXT is the whole new page. It goes to the same address, in the same lane.\n"
+        "correct a page that you sent\nTEXT replaces its whole text. The page keeps its people and replies.\n"
         "If TEXT is omitted or is -, it is read from standard input.\nTo find ID, run wardpost close.",
         "wardpost correct ID \"bed 14 needs insulin\"", 0, wp_person_correct, NULL},
     {WP_GROUP_MESSAGES, "recall", "[ID]", 0, 1,

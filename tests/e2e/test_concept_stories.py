@@ -19,7 +19,6 @@ BUTTONS = {
     "Take": r" takes \w+$",
     "Can't": r" declines ",
     "Send and finish": r" finishes \w+ with ",
-    "I have seen this": r" finishes \w+$",
     "Thanks": r" thanks for ",
     "Urgent": r" writes on \w+ urgent ",
     "Forward": r" forwards ",

@@ -13,9 +13,11 @@ def test_a_routine_page_is_corrected(people: People) -> None:
     page = arrived(ben, "@ann", "bed 4 needs insulin")
     assert page["lane"] == "routine" and page["work"]["open"]
     sender("send", "--page", "--reply-to", page["id"], "hello", check=64)
+    ben.ask("send", page=page["key"], text="give 40")
     assert "this goes to ben" in sender("correct", page["id"], "bed 14 needs insulin").stderr
-    assert arrived(ben, "@ann", "bed 14 needs insulin")["corrects"]["id"] == page["id"]
-    prints(ben, "(outdated) bed 4 needs insulin", "history", "ann")
+    history = prints(ben, "┌ Corrected. It was: bed 4 needs insulin", "history", "ann")
+    assert "┌ About the earlier text: bed 4 needs insulin" in history
+    assert ben.ask("page", id=page["id"])["page"]["text"] == "bed 14 needs insulin"
 
 
 @pytest.mark.full
