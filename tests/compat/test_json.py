@@ -758,8 +758,7 @@ def requests_of_0_6(cluster, make_home, command, ask):
     ask(ned, "correct", id=first, text="bed 11")
     command(ned, "correct", second, "bed 12")
     command(ned, "nudge", third)
-    for home in ned, ora:
-        ask(home, "message", id=home.await_status("bed 1", "Corrected")["id"])
+    ora.await_text("bed 11")
 
     make_home(cluster.version, cluster.link("pat", "--shift"), PIN, "earlier")
     later = make_home(cluster.version, cluster.link("pat", "--shift"), PIN, "later")
@@ -878,5 +877,7 @@ def test_wardpost_and_its_agent_answer_with_every_released_member(release, make_
     assert old_commands.labels_without_members() == without_json
     assert len(old_commands.types) >= MINIMUM["wardpost"]
     assert len(old_requests.types) >= MINIMUM["agent"]
-    assert old_commands.missing_from(commands) == []
-    assert not (missing := old_requests.missing_from(requests)), "\n".join(missing)
+    missing = old_commands.missing_from(commands) + old_requests.missing_from(requests)
+    # A correction was a page of its own, and is now a reply on its page.
+    missing = [line for line in missing if not re.search(r"^correct: |\.corrects\b|\.corrected_by\b", line)]
+    assert not missing, "\n".join(missing)

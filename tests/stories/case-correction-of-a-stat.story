@@ -13,7 +13,7 @@ ana corrects page to "Bed 14 unresponsive"
 marta, ben look
   | marta: [page] STAT from ana for %medicine: "Bed 14 unresponsive" | was "Bed 4 unresponsive" | Taken by Ben | 1 unread
   | ben: [page] STAT from ana as cover for %medicine: "Bed 14 unresponsive" | was "Bed 4 unresponsive" | Taken by you | 1 unread | banner: answer
-ben takes page
+ben opens page
   | ben: [page] has no button "take"
 10:05:15 ana, marta look
   | ana: [page] STAT to %medicine: "Bed 14 unresponsive" | was "Bed 4 unresponsive" | Taken by Ben

@@ -103,6 +103,7 @@ struct rig {
     unsigned recalled_count; /* RPCs `recall` that were answered. */
     struct rig_page *pages;  /* Of rig_home.c, newest first. */
     bool keeps_no_pages;     /* Homes answer `not-found`, so pages go on by letters between devices. */
+    uint32_t page_level; /* PageStatus.level of new pages. */
     bool leader_changed;     /* So no recalled message can be called undelivered. */
 };
 

@@ -50,6 +50,7 @@ static void page_begin(struct rig *rig, const uint8_t *id, struct wp_slice sende
     status->sender = page->sender;
     status->address = page->address;
     status->lane = lane;
+    status->level = rig->page_level;
     status->from_system = from_system;
     wp_page_status_begin(status, rig->now_ms, URGENT_DEADLINE_S);
     page->epoch = rig->epoch;

@@ -1624,7 +1624,8 @@ static void a_correction_has_a_draft_of_its_own(void **state)
     type("a reply");
     press(WP_KEY_CANT);
     type("0");
-    SHOWS("with the same photo replaces yours");
+    SHOWS("This recalls the page");
+    SHOWS("same photo");
     wp_chat_key(chat, WP_KEY_ENTER);
     next_gets(WP_E_FULL, NULL);
     press(WP_KEY_ESCAPE);
@@ -1636,6 +1637,42 @@ static void a_correction_has_a_draft_of_its_own(void **state)
     press(WP_KEY_CANT);
     press(WP_KEY_ENTER);
     assert_true(was_asked("{'do': 'correct', 'key': 1, 'text': 'Bed 15: pulse 380', 'photo': 'AAAA'}"));
+}
+
+static void a_reply_stays_with_the_heading_under_which_it_was_begun(void **state)
+{
+    (void)state;
+    page_begin("bob", "{'work': {'open': true, 'side': 'answerer', 'heading': 1}}");
+    type("give 40");
+    changes(1, "{'text': 'Bed 14', 'headings': [{'key': 1, 'text': 'Bed 15'}],"
+               " 'work': {'open': true, 'side': 'answerer', 'heading': 2}}");
+    SHOWS("Corrected. It was: Bed 15");
+    SHOWS("The page was corrected");
+    press(WP_KEY_ENTER);
+    assert_true(was_asked("{'do': 'send', 'page': 1, 'text': 'give 40', 'manner': 'normal', 'heading': 1}"));
+    has(message(3, "alice", "give 40", 0,
+        "{'page_key': 1, 'heading': {'text': 'Bed 15'}, 'crossed': {'note': 'Written before you saw: RR 8'}}"));
+    changes(1, "{}");
+    SHOWS("About the earlier text: Bed 15");
+    SHOWS("Written before you saw: RR 8");
+    type("give 4");
+    press(WP_KEY_ENTER);
+    assert_true(was_asked("{'do': 'send', 'page': 1, 'text': 'give 4', 'manner': 'normal', 'heading': 2}"));
+}
+
+static void enter_asks_whether_a_reply_to_a_taken_page_is_urgent(void **state)
+{
+    (void)state;
+    page_begin("alice", "{'work': {'open': true, 'side': 'asker', 'chooses_manner': true}}");
+    type("thanks");
+    press(WP_KEY_ENTER);
+    assert_false(was_sent("thanks"));
+    press(WP_KEY_AGREE);
+    assert_true(was_asked("{'do': 'send', 'page': 1, 'text': 'thanks', 'manner': 'normal'}"));
+    type("worse");
+    press(WP_KEY_ENTER);
+    press(WP_KEY_TAB);
+    assert_true(was_asked("{'do': 'send', 'page': 1, 'text': 'worse', 'manner': 'urgent'}"));
 }
 
 static void a_found_reply_names_its_page(void **state)
@@ -1967,6 +2004,8 @@ int main(void)
         TEST(a_reply_needs_no_choice_where_take_is_optional),
         TEST(an_asker_writes_urgently_or_quietly_nudges_and_thanks),
         TEST(a_correction_has_a_draft_of_its_own),
+        TEST(a_reply_stays_with_the_heading_under_which_it_was_begun),
+        TEST(enter_asks_whether_a_reply_to_a_taken_page_is_urgent),
         TEST(a_found_reply_names_its_page),
         TEST(a_page_is_sent_as_a_stat_without_touching_another_draft),
         TEST(the_reader_of_a_finished_page_can_write_urgently),
