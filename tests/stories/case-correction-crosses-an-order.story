@@ -18,7 +18,7 @@ marta, ana look
   | ana's phone rings: "New message"
   | marta: [page] from ana for %medicine: "Bed 14 needs insulin" | was "Bed 4 needs insulin" | Waiting for you (not finished: read what is new) | 1 unread | banner: correction
   | marta:   [order] from you: "Give 40" | about "Bed 4 needs insulin" | Written before you saw the correction | Sent
-  | ana: [page] to %medicine: "Bed 14 needs insulin" | was "Bed 4 needs insulin" | Marta has not seen the correction (Not seen yet) | 1 unread
+  | ana: [page] to %medicine: "Bed 14 needs insulin" | was "Bed 4 needs insulin" | Marta has not seen the correction | 1 unread
   | ana:   [order] from marta: "Give 40" | about "Bed 4 needs insulin" | Written before Marta saw the correction
 ana searches for "Give 40"
   | ana: 10:00 [order] from marta: "Give 40" | about "Bed 4 needs insulin" | Written before Marta saw the correction

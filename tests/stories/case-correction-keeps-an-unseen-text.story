@@ -9,7 +9,7 @@ marta takes page
 10:05 ana corrects page to "Bed 14: needs an antibiotic"
   | marta's phone rings: "Urgent message"
 ana, marta look
-  | ana: [page] to marta: "Bed 14: needs an antibiotic" | was "Bed 4: needs an antibiotic" | Marta has not seen the correction (Not seen yet)
+  | ana: [page] to marta: "Bed 14: needs an antibiotic" | was "Bed 4: needs an antibiotic" | Marta has not seen the correction
   | ana:   urgent from you: "Anaphylaxis to penicillin!" | about "Bed 4: needs an antibiotic" | Sent
   | marta: [page] from ana: "Bed 14: needs an antibiotic" | was "Bed 4: needs an antibiotic" | Taken by you | 2 unread | banner: correction
   | marta:   urgent from ana: "Anaphylaxis to penicillin!" | about "Bed 4: needs an antibiotic"

@@ -14,7 +14,9 @@ marta, ben look
   | marta: [page] STAT from ana for %medicine: "Bed 14 unresponsive" | was "Bed 4 unresponsive" | Taken by Ben | 1 unread
   | ben: [page] STAT from ana as cover for %medicine: "Bed 14 unresponsive" | was "Bed 4 unresponsive" | Taken by you | 1 unread | banner: answer
 ben opens page
-  | ben: [page] has no button "take"
+  | ben: [page] STAT from ana as cover for %medicine: "Bed 14 unresponsive" | was "Bed 4 unresponsive" | Taken by you
+  | ben:   urgent from ana, correcting: "Bed 14 unresponsive"
+  | ben:   buttons: forward finish
 10:05:15 ana, marta look
   | ana: [page] STAT to %medicine: "Bed 14 unresponsive" | was "Bed 4 unresponsive" | Taken by Ben
   | marta: [page] STAT from ana for %medicine: "Bed 14 unresponsive" | was "Bed 4 unresponsive" | Taken by Ben | 1 unread

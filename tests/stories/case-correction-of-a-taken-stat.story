@@ -11,12 +11,12 @@ marta takes page
   | marta's phone rings: "STAT message"
   | the telephone of marta rings
 10:01:25 ana, marta look
-  | ana: [page] STAT to %medicine: "Ward 14: arrest" | was "Ward 4: arrest" | Marta has not seen the correction (Not seen yet)
+  | ana: [page] STAT to %medicine: "Ward 14: arrest" | was "Ward 4: arrest" | Marta has not seen the correction
   | marta: [page] STAT from ana for %medicine: "Ward 14: arrest" | was "Ward 4: arrest" | Taken by you | 1 unread | banner: answer
   | marta's phone rings: "STAT message", 3 times
   | the telephone of marta rings
 10:02:55 ana looks
-  | ana: [page] STAT to %medicine: "Ward 14: arrest" | was "Ward 4: arrest" | Marta has not seen the correction (Not seen yet)
+  | ana: [page] STAT to %medicine: "Ward 14: arrest" | was "Ward 4: arrest" | Marta has not seen the correction
 marta opens page
   | marta: [page] STAT from ana for %medicine: "Ward 14: arrest" | was "Ward 4: arrest" | Taken by you
   | marta:   urgent from ana, correcting: "Ward 14: arrest"

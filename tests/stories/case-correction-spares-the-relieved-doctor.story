@@ -10,7 +10,7 @@ marta goes off duty
 10:05 ana corrects page to "Bed 14: drain is full"
   | sam's phone rings: "Urgent message"
 ana, marta, sam look
-  | ana: [page] urgent to marta: "Bed 14: drain is full" | was "Bed 4: drain is full" | Sam has not seen the correction (Not seen yet)
+  | ana: [page] urgent to marta: "Bed 14: drain is full" | was "Bed 4: drain is full" | Sam has not seen the correction
   | marta: nothing is waiting
   | sam: [page] urgent from ana for @marta: "Bed 14: drain is full" | was "Bed 4: drain is full" | Taken by you | 1 unread | banner: correction
 sam writes on page "Coming"

@@ -7,7 +7,7 @@ team #pharmacy of pia raj
   | raj's phone rings: "Urgent message"
 raj opens page
   | raj: [page] urgent from ana for #pharmacy: "Bed 4: gentamicin dose?" | Waiting for #pharmacy
-  | raj:   buttons: take cant finish hide
+  | raj:   buttons: take cant forward finish hide
 raj loses the signal
 raj takes page
   | raj's app warns: not sent yet

@@ -10,7 +10,7 @@ marta writes on page "Give 40"
 ana corrects page to "Bed 14 needs insulin"
   | marta's phone rings: "Urgent message"
 ana, marta look
-  | ana: [page] to %medicine: "Bed 14 needs insulin" | was "Bed 4 needs insulin" | Marta has not seen the correction (Not seen yet)
+  | ana: [page] to %medicine: "Bed 14 needs insulin" | was "Bed 4 needs insulin" | Marta has not seen the correction
   | marta: [page] from ana for %medicine: "Bed 14 needs insulin" | was "Bed 4 needs insulin" | Waiting for you | 1 unread | banner: correction
 marta opens page
   | marta: [page] from ana for %medicine: "Bed 14 needs insulin" | was "Bed 4 needs insulin" | Waiting for you

@@ -1643,6 +1643,7 @@ static void a_reply_stays_with_the_heading_under_which_it_was_begun(void **state
 {
     (void)state;
     page_begin("bob", "{'work': {'open': true, 'side': 'answerer', 'heading': 1}}");
+    SHOWS("Bed 15");
     type("give 40");
     changes(1, "{'text': 'Bed 14', 'headings': [{'key': 1, 'text': 'Bed 15'}],"
                " 'work': {'open': true, 'side': 'answerer', 'heading': 2}}");
