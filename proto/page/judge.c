@@ -163,14 +163,13 @@ void wp_act_crossing_find(
     uint64_t known = act->seen | shown;
     for (uint32_t i = 0; i < status->text_count; i++) {
         const struct wp_page_text *text = &status->texts[i];
-        bool is_known = is_bare_take && text->number <= basis;
+        /* Another device of the person may have opened the text before this act, or only since. */
+        bool is_opened = part != wp_part_of_team(status) && part->seen >> i & 1;
+        bool is_known = (is_bare_take || is_opened) && text->number <= basis;
         if (text->manner == WP_MANNER_CORRECTION) {
             is_known = text != heading || !act->is_outdated;
         }
         known |= (uint64_t)is_known << i;
-    }
-    if (part != wp_part_of_team(status)) {
-        known |= part->seen;
     }
     act->crossed = unknown_text_find(status, wp_side_other(part->side), act->person, known);
     if (part->side != WP_SIDE_ANSWERER || is_bare_take) {

@@ -26,8 +26,10 @@ void wp_crossing_shown_fill(struct wp_core *core, int64_t key, Wp__Act *act)
         struct wp_row row;
         Wp__HomeMessage *text;
         const struct wp_arena outer = wp_scope_begin(core);
+        /* A text that is set aside never counts as opened, but the page on which its reader writes shows it.
+         */
         if (wp_message_get(core, next, &row, &text) == WP_OK && !text->mine && !text->lost &&
-            (text->offered || wp_row_was_opened(&row, text))) {
+            (text->offered || row.state == WP__HOME_STATE__HOME_SEEN)) {
             act->shown[act->n_shown++] = tag_of(text);
         }
         wp_scope_end(core, outer);

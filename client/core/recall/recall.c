@@ -269,9 +269,12 @@ static void people_complete(struct wp_core *core, int64_t key, Wp__HomeMessage *
     wp_thread_load(core, key, message, &thread);
     struct wp_page_status_buffer buffer;
     const struct wp_page_status *status = wp_home_status_get(core, thread.page, &buffer);
+    uint32_t index = wp_text_index(status, wp_text_tag(wp_message_reference(message).id.data));
     for (const struct wp_page_part *part = status->parts; part < status->parts + status->part_count; part++) {
         const char *reader = part->name;
-        if (wp_part_is_named(status, part) &&
+        bool had_left = index < status->text_count && part->state == WP_PART_RELIEVED && !part->has_taken &&
+                        part->ended_at < status->texts[index].number;
+        if (wp_part_is_named(status, part) && !had_left &&
             (part->has_taken || part->state == WP_PART_DONE || part->due_ms != 0) &&
             strcmp(reader, core->identity.user) != 0 && !wp_message_had(message, reader) &&
             (person = wp_message_person(core, message, reader, &room))) {

@@ -77,7 +77,9 @@ static struct wp_caption escalation_caption(
     if (page->mine && work->home.summary.headline == WP_HEADLINE_DECLINED) {
         return (struct wp_caption){WP_CODE_UNANSWERED, NULL};
     }
-    if (!is_ringing || work->home.summary.keeper || wp_message_address(page).kind == WP_ADDRESS_TEAM) {
+    bool has_returned = work->home.summary.headline == WP_HEADLINE_NOT_TAKEN_OVER;
+    if (!is_ringing || has_returned || work->home.summary.keeper ||
+        wp_message_address(page).kind == WP_ADDRESS_TEAM) {
         return (struct wp_caption){WP_CODE_NONE, NULL};
     }
     if (work->home.part.is_holder && work->home.part.state == WP_PART_RELIEVED) {

@@ -6,7 +6,8 @@
  *
  * One day in four is calm: nothing fails, and after each turn everybody opens, takes and answers what has
  * come. On the other days people overlook pages, and phones lose their signal between two packets, or their
- * power between two writes. Each day has its own mix of acts, so that rare ones meet.
+ * power between two writes. Some days end with a glance at what is unread. Each day has its own mix of acts,
+ * so that rare ones meet.
  *
  * Of the cluster's faults, a day takes `kill`, `kill-all`, `pause`, `cut`, `slow`, `transfer` and
  * `allocations`. With any of them it has three routers, and otherwise one. */

@@ -287,21 +287,6 @@ static void warning_judge(const struct sim_views *views, const struct sim_phone 
     }
 }
 
-/* The people in a list such as "Marta, Ben and you". An unknown name is nobody's, so it sets every bit. */
-static uint32_t takers_named(const struct sim_phone *phone, const char *names)
-{
-    uint32_t people = 0;
-    for (size_t size; (size = strcspn(names, ", ")) > 0; names += size + strspn(names + size, ", ")) {
-        char name[WP_ADDRESS_SIZE];
-        (void)snprintf(name, sizeof name, "%.*s", (int)size, names);
-        if (strcmp(name, "and") != 0) {
-            uint32_t person = sim_person_bit(strcmp(name, "you") == 0 ? phone->user : name);
-            people |= person ? person : UINT32_MAX;
-        }
-    }
-    return people;
-}
-
 static void headline_judge(const struct sim_views *views, const struct sim_phone *phone, const json_t *shown)
 {
     const struct sim_post *page = views->page;
@@ -309,7 +294,8 @@ static void headline_judge(const struct sim_views *views, const struct sim_phone
     uint32_t person = sim_person_bit(name);
     if (sim_status_is(shown, "taken")) {
         sim_count(&taken);
-        if (takers_named(phone, name) & ~page->takers) {
+        uint32_t named = sim_status_people(shown, phone);
+        if (!named || (named & ~page->takers)) {
             sim_verdict_breach(&taken, page, "%s reads \"%s\"", phone->name, sim_status_text(shown));
         }
     }

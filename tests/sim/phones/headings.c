@@ -82,14 +82,14 @@ static void correction_judge(
     if (!sim_work_is_askers(shown) || page->enders) {
         return;
     }
-    uint32_t person = sim_person_bit(wp_json_text(json_object_get(shown, "status"), "name"));
+    uint32_t named = sim_status_people(shown, phone);
     bool assures = sim_status_is(shown, "taken") || sim_status_is(shown, "done") ||
                    sim_status_says(shown, "Answered by");
     bool is_unseen = sim_status_says(shown, "has not seen the correction");
     if (assures || is_unseen) {
         sim_count(&assured);
     }
-    bool is_opened = (correction->openers & (person ? person : page->answerers)) != 0;
+    bool is_opened = (correction->openers & page->answerers) && !(named & ~correction->openers);
     bool must_call =
         is_unseen && deadlines_passed && sim_work_is(shown, "open") && (page->takers & page->answerers);
     if ((assures && !is_opened) || (must_call && !sim_status_says(shown, "call"))) {

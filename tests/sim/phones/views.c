@@ -1,5 +1,6 @@
 #include "tests/sim/phones/views.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/json.h"
@@ -20,6 +21,17 @@ bool sim_status_says(const json_t *message, const char *words)
 {
     const char *note = wp_json_text(json_object_get(message, "status"), "note");
     return strstr(sim_status_text(message), words) || strstr(note, words);
+}
+
+uint32_t sim_status_people(const json_t *message, const struct sim_phone *phone)
+{
+    char text[200], *rest = NULL;
+    uint32_t people = 0;
+    (void)snprintf(text, sizeof text, "%s", sim_status_text(message));
+    for (const char *word = strtok_r(text, " ,:", &rest); word; word = strtok_r(NULL, " ,:", &rest)) {
+        people |= sim_person_bit(strcmp(word, "you") == 0 ? phone->user : word);
+    }
+    return people;
 }
 
 bool sim_work_is(const json_t *page, const char *flag)

@@ -42,6 +42,8 @@ bool sim_status_is(const json_t *message, const char *code);
 const char *sim_status_text(const json_t *message);
 /* Whether the words are in the status or in its note. */
 bool sim_status_says(const json_t *message, const char *words);
+/* The people whom the status names. `phone` is the one that shows it. */
+uint32_t sim_status_people(const json_t *message, const struct sim_phone *phone);
 bool sim_work_is(const json_t *page, const char *flag);
 bool sim_work_is_askers(const json_t *page);
 
