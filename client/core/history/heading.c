@@ -5,7 +5,8 @@
  *   1. The stored page keeps its own text. Only its JSON has that of the present heading.
  *   2. A heading is a verified text of the page's sender.
  *   3. Headings are in the order of the page's status. Those that it does not list yet follow.
- *   4. While the newest correction of the status is not on this device, no heading is the present one. */
+ *   4. While the newest correction of the status is not on this device, no heading is the present one.
+ *      A page that is sent again names that correction too, because it may arrive without a status. */
 #include "client/core/history/heading.h"
 
 #include <string.h>
@@ -27,6 +28,7 @@ struct heading {
     int64_t key;
     uint32_t index; /* Among the texts of the status, or UNLISTED. */
     uint64_t order;
+    uint8_t id[WP_UUID_SIZE]; /* IDs grow with time. It is zero for the page. */
     bool was_shown;
 };
 
@@ -69,6 +71,7 @@ static bool heading_read(struct wp_core *core, const Wp__HomeMessage *page, stru
         return false;
     }
     heading->index = status_index(page->status, text);
+    memcpy(heading->id, wp_message_reference(text).id.data, WP_UUID_SIZE);
     heading->order = wp_message_order(text);
     heading->was_shown = text->mine || text->offered || wp_row_was_opened(&row, text);
     if (heading->index == UNLISTED) {
@@ -106,6 +109,9 @@ static void headings_load(
         wp_scope_end(core, outer);
     }
     const struct heading *newest = &headings->list[headings->count - 1];
+    if (page->thread && page->thread->heading.len == WP_UUID_SIZE) {
+        headings->lacks_newest = memcmp(newest->id, page->thread->heading.data, WP_UUID_SIZE) < 0;
+    }
     for (uint32_t i = 0; page->status && i < page->status->n_texts; i++) {
         if (page->status->texts[i]->manner == WP__ACT__MANNER__CORRECTION) {
             headings->lacks_newest = headings->count == 1 || newest->index < i;
@@ -160,6 +166,25 @@ ProtobufCBinaryData wp_heading_seen_id(struct wp_core *core, int64_t key, const 
         return (ProtobufCBinaryData){0};
     }
     return wp_message_reference(correction).id;
+}
+
+void wp_heading_letter_fill(
+    struct wp_core *core, int64_t key, const Wp__HomeMessage *page, Wp__Letter *letter)
+{
+    struct headings headings;
+    Wp__Thread thread = WP__THREAD__INIT;
+    headings_load(core, key, page, &headings);
+    if (headings.count == 1) {
+        return;
+    }
+    if (letter->thread) {
+        thread = *letter->thread;
+    }
+    thread.heading = wp_lend_bytes(
+        wp_arena_copy(core, headings.list[headings.count - 1].id, WP_UUID_SIZE, 0), WP_UUID_SIZE);
+    if (thread.heading.data) {
+        letter->thread = wp_arena_copy(core, &thread, sizeof thread, 0);
+    }
 }
 
 /* With the key 0, it stands for a correction that is not on this device. */

@@ -19,6 +19,9 @@ int64_t wp_heading_present(struct wp_core *core, int64_t key, const Wp__HomeMess
 int64_t wp_heading_seen(struct wp_core *core, int64_t key, const Wp__HomeMessage *page);
 /* The ID of that heading, in the arena; empty for the page's own text. */
 ProtobufCBinaryData wp_heading_seen_id(struct wp_core *core, int64_t key, const Wp__HomeMessage *page);
+/* Names the present heading in a letter that sends the page `key` again, if that was corrected. */
+void wp_heading_letter_fill(
+    struct wp_core *core, int64_t key, const Wp__HomeMessage *page, Wp__Letter *letter);
 /* Whether `heading` is one of the headings of the page `key`. */
 bool wp_page_has_heading(struct wp_core *core, int64_t key, const Wp__HomeMessage *page, int64_t heading);
 

@@ -1024,6 +1024,9 @@ int wp_message_letter(struct wp_core *core, const struct wp_row *row, const Wp__
     ret_letter->reply = message->reply;
     ret_letter->floor_us = message->floor_us;
     ret_letter->thread = message->thread;
+    if (wp_message_is_page(message)) {
+        wp_heading_letter_fill(core, row->key, message, ret_letter);
+    }
     ret_letter->as_page = message->as_page;
     ret_letter->is_announcement = message->is_announcement;
     return message->photo ? wp_photo_attach(core, ret_outgoing, ret_letter) : WP_OK;

@@ -6,9 +6,11 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/error.h"
 #include "base/try.h"
+#include "client/core/history/heading.h"
 #include "client/core/history/messages.h"
 #include "client/core/history/original.h"
 #include "client/core/history/photos.h"
@@ -197,6 +199,22 @@ void wp_copies_for_resend(
     if (order.reply != 0) { /* They go first, so that the page never stands without them. */
         later_reports_queue(core, order, &thread);
     }
+    wp_copies_queue(core, &order, &thread);
+}
+
+static bool is_correction(
+    struct wp_core *, const struct wp_copy_order *, const Wp__HomeMessage *, const Wp__HomeMessage *message)
+{
+    return wp_message_is_correction(message);
+}
+
+void wp_copies_for_corrections(
+    struct wp_core *core, int64_t key, Wp__HomeMessage *page, const char *person, Wp__Lane lane)
+{
+    const struct wp_copy_order order = {
+        .person = person, .lane = MIN(lane, WP__LANE__URGENT), .lacks = is_correction};
+    struct wp_thread thread;
+    wp_thread_load(core, key, page, &thread);
     wp_copies_queue(core, &order, &thread);
 }
 

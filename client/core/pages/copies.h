@@ -27,6 +27,9 @@ void wp_copies_queue(struct wp_core *core, const struct wp_copy_order *order, co
  */
 void wp_copies_for_resend(
     struct wp_core *core, int64_t key, const Wp__HomeMessage *reply, const char *person, Wp__Lane lane);
+/* Queues the corrections of the page `key`, behind a resend of that page to `person`. */
+void wp_copies_for_corrections(
+    struct wp_core *core, int64_t key, Wp__HomeMessage *page, const char *person, Wp__Lane lane);
 
 /* Whether the message was written or received in the last 12 hours. */
 bool wp_copies_is_recent(struct wp_core *core, const Wp__HomeMessage *message);

@@ -305,6 +305,9 @@ static int resend_queue(struct wp_core *core, struct wp_row *row, Wp__HomeMessag
     if (error == WP_E_FULL) {
         return error;
     }
+    if (wp_message_is_page(message)) {
+        wp_copies_for_corrections(core, row->key, message, person, outgoing.lane);
+    }
     entry->again = !is_first;
     warning_set(core, message, room, person, WP_OK);
     return error ? error : wp_message_change(core, row, message, wp_slice(NULL, 0));
