@@ -64,7 +64,6 @@ export function Bubble({ message, found, follows, namesake, writable, urgent, ac
         <bdi class={named ? "sender" : "reader-only"}>{mine ? "You" : senderName(message)}</bdi>
         {named && namesake && <SenderIdentity user={message.from} />}
         {forwarding && !isBareForward(message) && <p class="detail">{forwarding}</p>}
-        <EarlierHeading heading={heading} />
         {message.quote && !recalled && <Quotation quote={message.quote} onShow={() => act("quoted", message)} />}
         {message.photo && <Photo message={message} size={message.photo} />}
         {correction && <span class="tag">{replaced ? "Earlier correction" : "Corrected to"}</span>}
@@ -78,6 +77,8 @@ export function Bubble({ message, found, follows, namesake, writable, urgent, ac
             <Status of={message} />
           </button>
         </div>
+        {/* With its section's heading above and this below, a text has one in view at either edge of the screen. */}
+        <EarlierHeading heading={heading} />
         <Crossed of={message} />
         <Reactions of={message} />
       </div>
