@@ -90,9 +90,11 @@ static inline const char *joined(const json_t *list, const char *path)
 
 static inline void notify(struct rig_device *device, const char *state, const char *person, const char *by)
 {
-    char topic[100];
+    char topic[100], time[24];
     (void)snprintf(topic, sizeof topic, "wp/v1/notices/%s/%s", state, person);
-    page_publish(device, topic, (const char *[]){"wp-id", page_id, "wp-by", by, NULL}, wp_text_slice(""), "");
+    (void)snprintf(time, sizeof time, "%llu", (unsigned long long)rig->now_ms);
+    page_publish(device, topic, (const char *[]){"wp-id", page_id, "wp-by", by, "wp-time", time, NULL},
+        wp_text_slice(""), "");
 }
 
 /* Ann pages the role, and Bob gets it as its holder. */
