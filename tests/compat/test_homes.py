@@ -239,6 +239,19 @@ def test_drafts_groups_roles_recalls_and_declines_of_a_home_open_whole(left):
     assert bob.texts(group)[-1] == "on my way"
 
 
+# What a page's conversion to a last status may change. Its texts and `work.open` are not among these.
+CONVERTED = {"status", "actions", "alert", "version", "forwarded_by", "handed_on", "forwards", "taken", "awaiting",
+             "unacknowledged", "acknowledgeable", "declinable", "to", "also", "link"}
+
+
+def lasting(shown, level):
+    """What a release has shown at a feature level, without the members that the current client works out differently."""
+    changed = {"starts_urgent", *(CONVERTED if level < 6 else ())}
+    if isinstance(shown, dict):
+        return {name: lasting(value, level) for name, value in shown.items() if name not in changed}
+    return [lasting(value, level) for value in shown] if isinstance(shown, list) else shown
+
+
 def store_threads(left):
     """Ann has taken three of Bob's STATs: one has replies, one is done and one is forwarded to Cem."""
     left.cluster = cluster = left.make_cluster(left.release)
@@ -284,6 +297,7 @@ def test_signatures_threads_and_forwards_of_a_home_open_whole(left):
     # The cluster stays down, so all of this comes from the stores.
     for home, before in zip(homes, left.before):
         home.start(CURRENT)
+        before = lasting(before, left.release.level)
         assert restricted(contents(home), before) == before
         home.stop()
 
@@ -291,6 +305,12 @@ def test_signatures_threads_and_forwards_of_a_home_open_whole(left):
     for home in homes:
         home.start()
     assert ann.await_message("@bob", closed, "closed")["closed"]["by"] == "sender"
+    if left.release.level < 6:
+        page = ann.await_message("@bob", taken)
+        assert (page["status"]["text"], page["status"]["note"]) == ("Taken by you", "No longer tracked")
+        assert cem.await_text("bed 3")["work"].keys() >= {"open", "untracked"}
+        assert "finished" in bob.await_text("bed 2")["work"]
+        return
     # Cem verifies the signatures of Bob that Ann's released agent stored.
     ann.ask("forward", id=taken, to="cem")
     for message in (taken, answer):
@@ -376,7 +396,8 @@ def test_pages_below_stat_and_chat_settings_of_a_home_open_whole(left):
     # The cluster stays down, so all of this comes from the stores.
     for home, before in zip(homes, left.before):
         home.start(CURRENT)
-        assert restricted(unsorted(screens(home)), unsorted(before)) == unsorted(before)
+        before = lasting(unsorted(before), left.release.level)
+        assert restricted(unsorted(screens(home)), before) == before
     assert ann.ask("draft", page=ann.await_text("bed taken")["key"]).items() >= DRAFT.items()
     assert ann.ask("state")["keep_days"] == 400
     for home in homes:
@@ -385,8 +406,13 @@ def test_pages_below_stat_and_chat_settings_of_a_home_open_whole(left):
     left.cluster.start_all(CURRENT)
     for home in homes:
         home.start()
-    bob.await_status("bed opened", "Taken by ann")
     assert bob.await_text("queued reply")["page_key"] == bob.await_text("bed taken")["key"]
+    if left.release.level < 6:  # Ann's queued Take is only a statement, and each finishes a page alone.
+        assert bob.await_text("bed opened", lambda row: "untracked" in row["work"])["status"]["code"] == "waiting"
+        assert "finished" in cem.ask("finish", key=cem.read("bed forwarded"))["message"]["work"]
+        assert "open" in bob.await_text("bed forwarded")["work"]
+        return
+    bob.await_status("bed opened", "Taken by ann")
     ann.await_text("queued reply", lambda row: row["link"]["state"] == "linked")
     cem.ask("take", key=cem.read("bed forwarded"))
     for home in ann, bob:
@@ -410,10 +436,9 @@ def test_pages_below_stat_and_chat_settings_of_a_home_open_whole(left):
     ended = {"bed unopened": ann, "bed taken": ann, "bed forwarded": cem}
     for text, home in ended.items():
         home.ask("finish", key=home.read(text))
-    if left.release.level >= 6:  # An answered page stays open until its asker has thanked for the answer.
-        for text in "since when?", "queued reply":
-            bob.read(text)
-        bob.ask("thank", key=bob.await_status("bed taken", "Done")["key"])
+    for text in "since when?", "queued reply":
+        bob.read(text)
+    bob.ask("thank", key=bob.await_status("bed taken", "Done")["key"])  # An answered page is open until then.
     wait_until(lambda: open_pages() == [texts - ended.keys() for texts in before], 60, "their end")
 
 

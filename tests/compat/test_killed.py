@@ -201,7 +201,8 @@ class Killed(Pages):
         for user, home in self.homes.items():
             home.start(CURRENT)
             shown = test_homes.unsorted(test_homes.screens(home))
-            assert restricted(shown, self.screens[user]) == self.screens[user]
+            before = test_homes.lasting(self.screens[user], self.level)
+            assert restricted(shown, before) == before
             home.stop()
 
     def assert_pages_escalate(self):

@@ -277,8 +277,11 @@ def test_lists_links_and_forwards_go_on(release, pages, signal):
     ann.start(CURRENT)
     ann.await_text("CANARY unopened", lambda row: "unopened" in row)
     for home in ann, ben:
-        page = home.await_text("CANARY forwarded", lambda row: "returned" in row)
-        assert page["returned"]["chat"] == "@dee"
+        if release.level >= 6:
+            page = home.await_text("CANARY forwarded", lambda row: "returned" in row)
+            assert page["returned"]["chat"] == "@dee"
+        else:
+            assert home.await_text("CANARY forwarded")["work"].keys() >= {"open", "untracked"}
     if release.level >= 6:
         ann.await_status("CANARY opened", "No answer: call")
     else:

@@ -69,7 +69,7 @@ def test_only_unfinished_pages_are_work_after_an_upgrade(left):
     left.cluster.start_all(CURRENT)
     for home in homes:
         home.start(CURRENT)
-    expected = {"was taken": "Taken by you", "was forwarded": "Waiting for otto",
+    expected = {"was taken": "Taken by you", "was forwarded": "Taken by you",
                 "was open": "Waiting for you", "was unread": "Waiting for you"}
     assert mira.texts("@noor") == left.texts
     assert open_pages(mira) == expected

@@ -107,6 +107,12 @@ static void page_settle(struct wp_core *core, struct wp_row *row, Wp__HomeMessag
         event.person = stat->done->name;
         event.time_ms = stat->done->time_ms;
     }
+    if (event.kind != EVENT(DONE) && page->passed_by[0]) { /* Its reader could not take a forward. */
+        event.kind = EVENT(FORWARDED);
+        event.to = event.person;
+        event.person = page->passed_by;
+        event.effect = WP__THREAD__EFFECT__REASSIGNS;
+    }
     if (event.kind == EVENT(DONE) || stat->assigned) {
         page->events = &events;
         page->n_events = 1;
@@ -191,7 +197,10 @@ static Wp__HomeMessage *message_next(struct wp_core *core, struct wp_scan *scan,
         return WP_OK;
     }
     for (Wp__HomeMessage *page; (page = message_next(core, &scan, &row));) {
-        if (page->is_homeless || page->n_events > 0) {
+        /* With a home, a STAT's Take brings a status. */
+        bool lacks_status = !page->status && !page->is_untracked && wp_stat_of(page)->n_takers > 0 &&
+                            !wp_stat_of(page)->cover_sender[0];
+        if (page->is_homeless || page->n_events > 0 || lacks_status) {
             page_convert(core, &row, page);
         }
     }

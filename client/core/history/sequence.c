@@ -64,9 +64,6 @@ void wp_sequence_stamp(struct wp_core *core, Wp__HomeMessage *message)
 {
     const struct newest newest = newest_find(core, message->chat, SCANNED_MAX);
     message->floor_us = MAX(message->floor_us, newest.order_us + 1);
-    if (message->thread && message->thread->clock != 0) {
-        message->thread->clock = MAX(message->thread->clock, wp_message_order(message));
-    }
 }
 
 void wp_sequence_receive(

@@ -237,7 +237,6 @@ static Wp__Thread *thread_copy(struct wp_core *core, const Wp__Thread *said)
     thread.page = reference_copy(core, said->page);
     thread.is_chosen = said->is_chosen;
     thread.effect = said->effect;
-    thread.clock = said->clock;
     thread.is_escalating = said->is_escalating;
     thread.is_quiet = said->is_quiet;
     thread.is_automatic = said->is_automatic;

@@ -75,16 +75,6 @@ void wp_restore_check_note(struct wp_core *core, const Wp__HomeMessage *message)
     state_save(core, state);
 }
 
-bool wp_role_is_believed_held(struct wp_core *core, const char *role)
-{
-    json_t *state = state_load(core);
-    const json_t *until = json_object_get(json_object_get(state, "held"), role);
-    uint64_t until_ms = (uint64_t)json_integer_value(until);
-    bool is_held = until && (until_ms == 0 || until_ms > core->now_ms);
-    json_decref(state);
-    return is_held;
-}
-
 /* The user's duty status by the cache of names. */
 static void duty_describe(struct wp_core *core, char ret_text[TEXT_SIZE])
 {

@@ -15,7 +15,5 @@ void wp_restore_check_turn(struct wp_core *core);
 /* Takes the answer to an RPC. Returns false if it belongs to another module. */
 bool wp_restore_check_answer(
     struct wp_core *core, struct wp_question *question, const struct wp_connection_event *event);
-/* Whether the last notice about the role, which is an address, has given it to this user until after now. */
-bool wp_role_is_believed_held(struct wp_core *core, const char *role);
 
 #endif

@@ -44,7 +44,7 @@ int wp_manner_read(struct wp_core *core, struct wp_request *request, const struc
     if (wp_json_is(request->in, "manner", "auto")) {
         struct wp_work work;
         wp_work_get(core, row, page, &work);
-        manner = wp_work_manner(core, page, &work);
+        manner = work.home.summary.manner;
     }
     if (manner == WP_MANNERS) {
         return WP_REFUSE(

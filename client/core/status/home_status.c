@@ -311,11 +311,6 @@ struct wp_work wp_home_work_get(
     return work;
 }
 
-enum wp_manner wp_work_manner(const struct wp_core *, const Wp__HomeMessage *, const struct wp_work *work)
-{
-    return work->home.summary.manner;
-}
-
 bool wp_home_claim_is_unproven(const struct wp_core *core, const Wp__HomeMessage *page, const char *person)
 {
     if (wp_take_is_proven(page, person)) {

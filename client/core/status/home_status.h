@@ -39,9 +39,6 @@ struct wp_work wp_home_work_get(
     const struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *page);
 /* Whether this user's page was forwarded during this shift to somebody who has not opened it. */
 bool wp_page_awaits_reader(const struct wp_core *core, const Wp__HomeMessage *page);
-/* How this user's next text on the page starts. */
-enum wp_manner wp_work_manner(
-    const struct wp_core *core, const Wp__HomeMessage *page, const struct wp_work *work);
 /* Whether the status says that the person has taken or finished the page, and no signed act confirms that. */
 bool wp_home_claim_is_unproven(const struct wp_core *core, const Wp__HomeMessage *page, const char *person);
 

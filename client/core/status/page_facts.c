@@ -64,8 +64,7 @@ static const Wp__HomePerson *holder_find(const Wp__HomeMessage *page)
     return holder;
 }
 
-static void sent_facts_apply(
-    struct wp_page_status *status, const struct wp_row *row, const Wp__HomeMessage *page)
+static void sent_facts_apply(struct wp_page_status *status, const Wp__HomeMessage *page)
 {
     const Wp__HomeStat *stat = wp_stat_of(page);
     const enum wp_address_kind kind = wp_address_parse(status->address).kind;
@@ -81,10 +80,18 @@ static void sent_facts_apply(
     for (size_t i = 0; i < stat->n_declines; i++) {
         fact_apply(status, WP_ACT_DECLINE, stat->declines[i]->name, stat->declines[i]->time_ms);
     }
-    if (!stat->unopened || stat->unopened->is_dismissed || !row || wp_stat_is_delayed(row, page)) {
+}
+
+/* The cluster never takes the notice `unopened` back, so the read receipts are applied before it. */
+static void deadline_facts_apply(
+    struct wp_page_status *status, const struct wp_row *row, const Wp__HomeMessage *page)
+{
+    const Wp__HomeStat *stat = wp_stat_of(page);
+    if (!stat->unopened || stat->unopened->is_dismissed || wp_stat_is_delayed(row, page)) {
         return;
     }
-    if (kind == WP_ADDRESS_USER && row->state == WP__HOME_STATE__HOME_READ) {
+    if (wp_address_parse(status->address).kind == WP_ADDRESS_USER &&
+        row->state == WP__HOME_STATE__HOME_READ) {
         fact_apply(status, WP_ACT_OPEN, status->address, page->outcome_ms);
     }
     for (size_t i = 0; i < page->n_people; i++) {
@@ -109,8 +116,8 @@ static void received_facts_apply(struct wp_page_status *status, const char *user
     }
 }
 
-static void status_derive(const struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *page,
-    struct wp_page_status *status)
+static void status_derive(
+    const struct wp_core *core, const Wp__HomeMessage *page, struct wp_page_status *status)
 {
     status->sender = page->from;
     status->address = address_of(core, page);
@@ -120,7 +127,7 @@ static void status_derive(const struct wp_core *core, const struct wp_row *row, 
     status->climbs = core->policy.urgent_climbs && page->lane == WP__LANE__URGENT && !status->from_system;
     wp_page_status_begin(status, wp_message_written_ms(page), 0);
     if (page->mine) {
-        sent_facts_apply(status, row, page);
+        sent_facts_apply(status, page);
     } else {
         received_facts_apply(status, core->identity.user, page);
     }
@@ -146,7 +153,7 @@ struct wp_page_status *wp_page_facts_apply(const struct wp_core *core, const str
     struct wp_page_status *status = &buffer->status;
     bool is_derived = !page->status || !wp_page_status_decode(page->status, buffer);
     if (is_derived) {
-        status_derive(core, row, page, wp_page_status_buffer_init(buffer));
+        status_derive(core, page, wp_page_status_buffer_init(buffer));
     }
     status->is_homeless = false; /* The device's own facts still apply to a last status. */
     if (is_derived || wp_page_status_is_escalating(status)) {
@@ -154,6 +161,9 @@ struct wp_page_status *wp_page_facts_apply(const struct wp_core *core, const str
     }
     if (!row || !(is_derived || page->is_untracked)) {
         return status;
+    }
+    if (page->mine) {
+        deadline_facts_apply(status, row, page);
     }
     if (status->from_system && !wp_row_is_unread(row) && !page->is_set_aside) {
         fact_apply(status, WP_ACT_OPEN, core->identity.user, page->time_ms);
