@@ -137,7 +137,7 @@ static uint32_t acknowledge_where(const struct world *world, uint32_t person)
 
 static uint32_t decline_where(const struct world *world, uint32_t person)
 {
-    if (scenario->head.climbs) {
+    if (scenario->head.climbs || answers_by_act()) {
         return acknowledge_where(world, person);
     }
     bool has_stat = is_stat() && (world->queued[person] || world->stored[person]);

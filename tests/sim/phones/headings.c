@@ -144,9 +144,12 @@ static void pair_judge(
     }
 }
 
-/* A mark must not name a text that the writer had opened. */
+/* A mark must not name a text that the writer had opened, unless that was on another device. */
 static void mark_judge(const struct sim_views *views, const struct sim_post *text)
 {
+    if (sim_phone_find(sim_text("%s/desk", text->writer))) {
+        return;
+    }
     unsigned age = 0;
     for (const struct sim_post *post = text->page; post != text && age < 64; post = sim_post_next(post)) {
         if (post->page != text->page) {
