@@ -22,6 +22,5 @@ marta opens collapse
   | marta:   urgent from ana: "No pulse"
   | marta:   buttons: forward finish
 02:30 ana looks
-  | marta's phone rings: "Urgent message"
   | ana: [collapse] STAT to %medicine: "Bed 3 unresponsive" | Taken by Marta | Sent again
   | ana:   urgent from you: "No pulse" | Read

@@ -14,16 +14,20 @@ ana writes on potassium "ECG shows peaked T waves"
 operator restores the cluster
 ana, marta look
   | marta's phone rings: "Urgent message"
-  | ana: urgent to marta: "Bed 14: potassium 6.1" | Waiting for Marta | Sent again
-  | marta: [potassium] urgent from ana: "Bed 4: potassium 6.1" | Corrected | 1 unread | banner: changed
+  | ana: [potassium] urgent to marta: "Bed 14: potassium 6.1" | was "Bed 4: potassium 6.1" | Waiting for Marta (Not seen yet) | Sent again
+  | ana:   urgent from you: "ECG shows peaked T waves" | Sent
+  | marta: [potassium] urgent from ana: "Bed 14: potassium 6.1" | was "Bed 4: potassium 6.1" | Waiting for you | Sent again | 2 unread
   | marta:   urgent from ana: "ECG shows peaked T waves"
-  | marta: urgent from ana: "Bed 14: potassium 6.1" | Waiting for you | Sent again | 1 unread
-  | ana's phone rings: "Urgent message not answered"
+  | ana's phone rings: "Urgent message not answered", 2 times
   | marta's phone rings: "Urgent message", 4 times
 02:25 ana looks
-  | ana: urgent to marta: "Bed 14: potassium 6.1" | No answer: call (waiting for Marta) | Sent again | banner: call
+  | ana: [potassium] urgent to marta: "Bed 14: potassium 6.1" | was "Bed 4: potassium 6.1" | No answer: call (Not seen by Marta: call) | Sent again | banner: call
+  | ana:   urgent from you: "ECG shows peaked T waves" | Delivered
 marta finishes potassium with "Give calcium"
-  | marta: error exists: the page is not open, so the text was not sent
+  | ana's phone rings: "Urgent message"
 ana opens potassium
-  | ana: [potassium] urgent to marta: "Bed 4: potassium 6.1" | Corrected
+  | ana: [potassium] urgent to marta: "Bed 14: potassium 6.1" | was "Bed 4: potassium 6.1" | Done | Sent again
+  | ana:   urgent from you, correcting: "Bed 14: potassium 6.1" | Read
   | ana:   urgent from you: "ECG shows peaked T waves" | Read
+  | ana:   urgent from marta: "Give calcium"
+  | ana:   buttons: forward finish thank

@@ -2,9 +2,11 @@
 staff ana marta
 
 09:00 ana pages marta routinely "Bed 8: insulin infusion" as drip
+  | marta's phone rings: "New message"
 marta takes drip
 marta loses the signal
 marta writes on drip "Halve the rate" as late
+  | marta's app warns: not sent yet
 ana writes on drip quietly "Reading 1"
 ana writes on drip quietly "Reading 2"
 ana writes on drip quietly "Reading 3"
@@ -71,8 +73,23 @@ ana writes on drip quietly "Reading 63"
 ana writes on drip quietly "Reading 64"
 09:05 marta has a signal again
 marta triages
+  | marta: needs me: [drip] | Taken by you (your text was not sent) | 64 unread
 marta sends late as a new page
+  | ana's phone rings: "New message"
 marta writes on drip urgent "Stop the insulin"
+  | ana's phone rings: "Urgent message"
+  | ana's phone rings: "Urgent message", 8 times
+  | marta's phone rings: "Urgent message not answered"
 09:30 marta, ana look
+  | marta: urgent to ana: "Stop the insulin About the page from Ana, 2023-11-14 22:13 UTC: Bed 8: insulin infusion" | Not delivered: call | banner: call
+  | marta: [drip] from ana: "Bed 8: insulin infusion" | Taken by you
+  | marta:   from ana: "Reading 64"
+  | marta: to ana: "Halve the rate About the page from Ana, 2023-11-14 22:13 UTC: Bed 8: insulin infusion" | Waiting for Ana
+  | ana: urgent from marta: "Stop the insulin About the page from Ana, 2023-11-14 22:13 UTC: Bed 8: insulin infusion" | Waiting for you | 1 unread
+  | ana: from marta: "Halve the rate About the page from Ana, 2023-11-14 22:13 UTC: Bed 8: insulin infusion" | Waiting for you | 1 unread
+  | ana: [drip] to marta: "Bed 8: insulin infusion" | Taken by Marta
+  | ana:   from you: "Reading 64" | Read
 marta finishes drip
 ana looks
+  | ana: urgent from marta: "Stop the insulin About the page from Ana, 2023-11-14 22:13 UTC: Bed 8: insulin infusion" | Waiting for you | 1 unread
+  | ana: from marta: "Halve the rate About the page from Ana, 2023-11-14 22:13 UTC: Bed 8: insulin infusion" | Waiting for you | 1 unread
