@@ -8,6 +8,7 @@
 
 #include "base/json.h"
 #include "proto/address.h"
+#include "tests/sim/cluster.h"
 #include "tests/sim/phones/screen.h"
 #include "tests/sim/phones/verdict.h"
 #include "tests/sim/world.h"
@@ -350,7 +351,10 @@ void sim_five_rules_judge(const struct sim_views *views, bool deadlines_passed)
     for (size_t i = 0; i < views->count; i++) {
         is_page = is_page || json_object_get(page_of(views, i), "work");
         headline_judge(views, views->of[i].phone, page_of(views, i));
-        if (deadlines_passed && page->has_level_7 && is_page) { /* No day has a restore. */
+        if (sim_cluster.epoch != 0 && sim_work_is(page_of(views, i), "untracked")) {
+            return; /* A restore has taken its home. */
+        }
+        if (deadlines_passed && page->has_level_7 && is_page) {
             sim_count(&tracked);
             if (sim_work_is(page_of(views, i), "untracked")) {
                 sim_verdict_breach(&tracked, page, "%s no longer tracks it", views->of[i].phone->name);
