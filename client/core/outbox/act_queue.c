@@ -206,6 +206,22 @@ void wp_act_queue_remove(struct wp_core *core, int64_t key, Wp__HomeMessage *pag
     wp_act_queue_update(core, key, page);
 }
 
+void wp_act_queue_answers_drop(struct wp_core *core, int64_t key, Wp__HomeMessage *page)
+{
+    for (size_t i = page->n_acts; i-- > 0;) {
+        Wp__HomeAct *queued = page->acts[i];
+        const Wp__Act__Kind kind = queued->act->kind;
+        if (kind != WP__ACT__KIND__TAKE && kind != WP__ACT__KIND__DECLINE && kind != WP__ACT__KIND__DONE) {
+            continue;
+        }
+        if (queued->text != 0) {
+            queued->act->kind = WP__ACT__KIND__WRITE;
+        } else {
+            wp_act_queue_remove(core, key, page, queued);
+        }
+    }
+}
+
 void wp_act_recall_queue(struct wp_core *core, int64_t key, Wp__HomeMessage *text)
 {
     static const Wp__HomeLink empty = WP__HOME_LINK__INIT;

@@ -24,6 +24,9 @@ Wp__HomeAct *wp_act_queue_add(struct wp_core *core, int64_t key, Wp__HomeMessage
 Wp__HomeAct *wp_act_queue_kind(struct wp_core *core, int64_t key, Wp__HomeMessage *page, Wp__Act__Kind kind);
 /* The caller saves the page. */
 void wp_act_queue_remove(struct wp_core *core, int64_t key, Wp__HomeMessage *page, const Wp__HomeAct *queued);
+/* Another text has replaced the page's, so no queued Take, Can't or Done is about it. Their texts still go.
+ * The caller saves the page. */
+void wp_act_queue_answers_drop(struct wp_core *core, int64_t key, Wp__HomeMessage *page);
 
 /* This user's reply `key` is being recalled. Has its home take it back, if that may have it. The caller saves
  * the reply. */

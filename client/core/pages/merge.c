@@ -10,6 +10,7 @@
 #include "client/core/history/messages.h"
 #include "client/core/history/photos.h"
 #include "client/core/history/thread.h"
+#include "client/core/outbox/act_queue.h"
 #include "client/core/pages/stat.h"
 #include "client/core/pages/statement.h"
 #include "client/core/people/groups.h"
@@ -219,11 +220,14 @@ static void announcement_inherit(struct wp_core *core, Wp__HomeMessage *copy, co
     message->status = old->status;
     message->proven = old->proven;
     message->level = old->level;
-    message->is_untracked = old->is_untracked;
+    message->is_untracked = old->is_untracked && !message->replaced;
     message->first_sent_ms = old->first_sent_ms;
     message->refused_texts = old->refused_texts;
     message->acts = old->acts;
     message->n_acts = old->n_acts;
+    if (message->replaced) {
+        wp_act_queue_answers_drop(core, row.key, message);
+    }
     message->copies = old->copies;
     message->n_copies = old->n_copies;
     message->exposed = old->exposed;
