@@ -197,17 +197,20 @@ TEST(an_unanswered_act_is_repeated_unchanged_after_a_restart)
     assert_memory_equal(home.last->act->act->body.data, first, body.len);
 }
 
-TEST(queued_acts_become_letters_if_the_home_has_forgotten_the_page)
+TEST(queued_acts_are_refused_aloud_if_the_home_has_forgotten_the_page)
 {
     page_send("bed 4 is short of breath");
     rig_down(bob);
     act(bob, "take", "bed 4");
     type(bob, "bed 4", "give furosemide");
     home.error = WP_E_NOT_FOUND;
+    rig->now_ms += 3600000;
     agent_reconnect(bob);
-    SHOWS(bob, "bed 4", "Taken by you");
-    SHOWS(ann, "bed 4", "Taken by bob");
-    assert_string_equal(joined(at(screen(ann, "bed 4"), "replies"), "text"), "give furosemide");
+    assert_non_null(at(found(bob, "bed 4"), "work.refused"));
+    assert_null(found(ann, "furosemide"));
+    assert_true(json_is_true(at(found(bob, "furosemide"), "can_continue")));
+    act(bob, "continue", "furosemide");
+    assert_non_null(strstr(text_at(found(ann, "furosemide"), "text"), "About the page from ann"));
 }
 
 TEST(a_text_follows_once_if_its_recipients_keys_came_too_late)

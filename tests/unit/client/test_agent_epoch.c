@@ -148,9 +148,8 @@ TEST(an_acknowledged_stat_is_acknowledged_again_and_stays_silent)
     lose(ann);
     reconnect(5);
     assert_null(ringing());
-    /* The original is acknowledged at first, and again as a STAT and as a page without a home. The replay is
-     * acknowledged once. */
-    assert_int_equal(rig->acknowledged_count, 4);
+    /* The original is acknowledged at first, and again after the restore. The replay is acknowledged once. */
+    assert_int_equal(rig->acknowledged_count, 3);
 }
 
 TEST(a_team_stat_that_another_member_took_reaches_only_those_who_lack_it)
@@ -158,8 +157,14 @@ TEST(a_team_stat_that_another_member_took_reaches_only_those_who_lack_it)
     struct rig_device *cat = rig_add(rig, "cat", "phone");
     stat_send("team", RIG_TEAM, "bed 4", 600);
     size_t had = cat->box_size;
-    wp_stat_acknowledged(
-        ann->core, wp_slice(cat->box[had - 1].event->event.message.id, WP_UUID_SIZE), "cat", rig->now_ms);
+    struct wp_connection_event taken = {.kind = WP_CONNECTION_RECEIPT,
+        .receipt = {.has_id = true,
+            .notice = true,
+            .state = wp_text_slice("acknowledged"),
+            .person = wp_text_slice("cat"),
+            .by = wp_text_slice("recipient")}};
+    memcpy(taken.receipt.id, cat->box[had - 1].event->event.message.id, WP_UUID_SIZE);
+    rig_deliver(ann, &taken);
     struct rig_device *newcomer = rig_add(rig, "dan", "phone");
     lose(bob);
     reconnect(5);

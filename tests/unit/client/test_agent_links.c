@@ -1,6 +1,6 @@
 /* Links on devices: a message on a page's screen reaches everybody on the page's list, and `wanted` fills in
- * where nobody could encrypt it. The page has no home that decides it. A stand-in keeps its list and what
- * is deposited, which each test releases by hand. */
+ * where nobody could encrypt it. The rig's home decides the acts. Each test sets the list that devices see,
+ * and can release a text by hand. */
 #include <sodium.h>
 
 #include "base/error.h"
@@ -15,12 +15,10 @@
 static struct {
     const char *address;
     const char *people[4]; /* "?" before a name: that person is awaited. */
-    const char *holder;
-    uint32_t version;
     bool is_closed;
     bool was_released;
     int page_error, link_error;
-    unsigned page_asks, link_asks, recalls, count;
+    unsigned page_asks, recalls, count;
     Wp__LinkAsk *links[LINKS_MAX];
 } home;
 
@@ -40,9 +38,7 @@ static int list_answer(const Wp__PageAsk *question, struct wp_buffer *out)
         people[i].name = wp_lend_text(home.people[i] + people[i].is_awaited);
         list[state.n_people++] = &people[i];
     }
-    state.version = home.version;
     state.is_open = !home.is_closed;
-    state.holder = wp_lend_text(home.holder);
     assert_int_equal(wp_pack(&state.base, out), WP_OK);
     return home.page_error;
 }
@@ -51,21 +47,29 @@ static int link_answer(struct wp_slice packed, struct wp_buffer *out)
 {
     const Wp__LinkAsk *question = agent_unpack(&wp__link_ask__descriptor, packed);
     Wp__LinkState state = WP__LINK_STATE__INIT;
-    home.link_asks++;
+    assert_true(question->recalled);
     assert_string_equal(question->page->address, home.address);
     if (home.link_error) {
         return home.link_error;
     }
-    if (question->recalled) {
-        home.recalls++;
-        state.was_released = home.was_released;
-    } else if (question->version != home.version) {
-        return WP_E_STALE_DEVICES;
-    } else {
-        assert_true(home.count < LINKS_MAX);
-        home.links[home.count++] = wp__link_ask__unpack(NULL, packed.size, packed.data);
+    home.recalls++;
+    state.was_released = home.was_released;
+    return home.was_released ? wp_pack(&state.base, out) : RIG_PASS;
+}
+
+static void text_keep(const Wp__ActAsk *question)
+{
+    const Wp__Act *said = agent_unpack(&wp__act__descriptor, wp_binary_slice(question->act->act->body));
+    struct wp_buffer packed = WP_BUFFER_INIT;
+    if (!question->text) {
+        return;
     }
-    return wp_pack(&state.base, out);
+    question->text->page = question->page;
+    question->text->id = said->id;
+    assert_true(home.count < LINKS_MAX);
+    assert_int_equal(wp_pack(&question->text->base, &packed), WP_OK);
+    home.links[home.count++] = wp__link_ask__unpack(NULL, packed.size, packed.data);
+    wp_buffer_free(&packed);
 }
 
 static int answer(struct rig *own, const char *method, struct wp_slice question, struct wp_buffer *out)
@@ -76,16 +80,18 @@ static int answer(struct rig *own, const char *method, struct wp_slice question,
     if (strcmp(method, "link") == 0) {
         return link_answer(question, out);
     }
+    if (strcmp(method, "act") == 0) {
+        text_keep(agent_unpack(&wp__act_ask__descriptor, question));
+    }
     return rig_answer(own, method, question, out);
 }
 
 static int links_setup(void **state)
 {
-    homeless_setup(state);
+    setup(state);
     memset(&home, 0, sizeof home);
     home.address = "%cardio";
     home.people[0] = "bob";
-    home.holder = "";
     rig_answer = rig->answer;
     rig->answer = answer;
     return 0;
@@ -172,8 +178,6 @@ TEST(a_cover_gets_the_correction_while_its_writer_sleeps)
     page("stat", "bed 4");
     type(ann, "bed 4", "I meant 14");
     assert_string_equal(parts_of(0), "bob/phone cat/phone");
-    assert_true(home.links[0]->is_follow_up);
-    assert_string_equal(home.links[0]->sent_to[0], "%cardio");
     assert_string_equal(text_at(found(ann, "I meant"), "link.state"), "linked");
     rig_down(ann);
 
@@ -185,7 +189,6 @@ TEST(a_cover_gets_the_correction_while_its_writer_sleeps)
     assert_true(json_is_true(at(reply, "signed")));
     assert_null(at(reply, "caution"));
     assert_null(at(reply, "addressed"));
-    assert_true(json_integer_value(at(found(cat, "bed 4"), "work.version")) > 0);
 
     /* Its writer passes nothing on, and learns who has read it. */
     all_read(cat, "@ann");
@@ -200,60 +203,12 @@ TEST(the_addressees_own_reply_is_signed_and_may_overtake_the_page)
     bob_page("stat", "bed 4");
     type(bob, "bed 4", "give 2 units");
     assert_int_equal(home.page_asks, 2); /* The first asks for the address. */
-    assert_string_equal(parts_of(0), "cat/phone");
-    assert_false(home.links[0]->is_follow_up);
+    assert_string_equal(parts_of(0), "ann/phone cat/phone");
     release(0, bob, cat);
     page_release(cat, 0, "overdue");
     assert_string_equal(replies(cat, "bed 4"), "give 2 units");
     assert_null(at(found(cat, "2 units"), "unreached"));
     assert_null(at(found(cat, "2 units"), "caution"));
-}
-
-TEST(a_message_that_nobody_else_needs_leaves_only_a_marker)
-{
-    bob_page("urgent", "bed 4");
-    type(bob, "bed 4", "coming");
-    assert_int_equal(home.count, 1);
-    assert_null(home.links[0]->sealed);
-    rig_write(ann, "bob", "routine", "lunch?");
-    ask(bob, json_pack("{s:s, s:s, s:I, s:s}", "do", "send", "to", "ann", "reply_to", key_of(bob, "lunch"),
-                 "text", "yes"));
-    assert_int_equal(home.link_asks, 1);
-}
-
-TEST(a_link_is_encrypted_again_for_a_list_that_has_grown)
-{
-    bob_page("urgent", "bed 4");
-    screen(ann, "bed 4");
-    rig_run(rig);
-    home.people[1] = "?dan";
-    home.version++;
-    type(ann, "bed 4", "I meant 14");
-    assert_int_equal(home.link_asks, 2);
-    assert_string_equal(parts_of(0), "dan/phone");
-}
-
-TEST(a_reply_leaves_at_once_but_reads_as_sent_only_with_its_link)
-{
-    bob_page("stat", "bed 4");
-    home.link_error = RIG_SILENT;
-    type(ann, "bed 4", "first");
-    type(ann, "bed 4", "second");
-    assert_string_equal(replies(bob, "bed 4"), "first second");
-    assert_string_equal(status_of(ann, "first", "code"), "sending");
-    assert_int_equal(home.link_asks, 1);
-    time_pass(ann, 3000);
-    assert_string_equal(status_of(ann, "first", "code"), "delivered");
-    assert_string_equal(text_at(found(ann, "first"), "link.state"), "queued");
-
-    /* The queue outlasts the process, and keeps its order. */
-    home.link_error = WP_OK;
-    rig_kill(ann);
-    agent_settle();
-    assert_int_equal(home.count, 2);
-    char id[WP_UUID_TEXT_SIZE];
-    wp_uuid_format(home.links[0]->id.data, id);
-    assert_string_equal(text_at(found(ann, "first"), "id"), id);
 }
 
 TEST(a_link_waits_only_briefly_for_a_covers_keys)
@@ -264,7 +219,7 @@ TEST(a_link_waits_only_briefly_for_a_covers_keys)
     type(ann, "bed 4", "I meant 14");
     assert_int_equal(home.count, 0);
     time_pass(ann, 1500);
-    assert_string_equal(parts_of(0), "cat/phone");
+    assert_string_equal(parts_of(0), "bob/phone cat/phone");
 }
 
 TEST(a_link_names_the_ids_under_which_queued_messages_have_left)
@@ -297,7 +252,7 @@ TEST(a_photo_waits_while_a_stat_is_queued)
     ask(ann, json_pack("{s:s, s:I, s:s, s:s}", "do", "send", "page", key_of(ann, "bed 4"), "text", "the ECG",
                  "photo", photo));
     time_pass(ann, 4000);
-    assert_int_equal(home.link_asks, 0);
+    assert_int_equal(home.count, 0);
     cluster.silent = NULL;
     time_pass(ann, 5000);
     assert_non_null(found(dan, "arrest"));
@@ -306,72 +261,7 @@ TEST(a_photo_waits_while_a_stat_is_queued)
     assert_non_null(at(found(cat, "the ECG"), "photo"));
 }
 
-TEST(at_the_bound_the_writer_is_told_and_passes_the_message_on)
-{
-    page("stat", "bed 4");
-    page_release(cat, 1, "overdue");
-    home.link_error = WP_E_FULL;
-    type(ann, "bed 4", "I meant 14");
-    assert_string_equal(text_at(found(ann, "I meant"), "link.state"), "full");
-    assert_true(json_is_true(at(found(ann, "I meant"), "status.failed")));
-    notify(ann, "covered", "cat", "");
-    assert_string_equal(replies(cat, "bed 4"), "I meant 14");
-}
-
-TEST(a_busy_gateway_is_not_the_pages_bound)
-{
-    bob_page("stat", "bed 4");
-    home.link_error = RIG_SILENT;
-    type(ann, "bed 4", "I meant 14");
-    const struct wp_connection_event busy = {.kind = WP_CONNECTION_ANSWER,
-        .code = 0x97,
-        .error = WP_E_FULL,
-        .answer.number = ann->core->links.open.question};
-    wp_core_event(ann->core, &busy, rig->now_ms);
-    home.link_error = WP_OK;
-    time_pass(ann, 250);
-    assert_string_equal(text_at(found(ann, "I meant"), "link.state"), "linked");
-}
-
-TEST(the_replies_on_a_page_without_a_list_are_passed_on)
-{
-    home.page_error = WP_E_NOT_FOUND;
-    bob_page("stat", "bed 4");
-    type(bob, "bed 4", "give 2 units");
-    assert_null(at(found(bob, "2 units"), "status.failed"));
-    page_release(cat, 0, "overdue");
-    notify(ann, "covered", "cat", "");
-    assert_string_equal(replies(cat, "bed 4"), "give 2 units");
-    assert_int_equal(home.link_asks, 0);
-}
-
-TEST(an_unlinked_reply_from_release_0_4_0_is_still_passed_on)
-{
-    const Wp__Signed *item =
-        agent_unpack(&wp__signed__descriptor, wp_slice(bob->prekey.data, bob->prekey.size));
-    Wp__Prekey *prekey = agent_unpack(&wp__prekey__descriptor, wp_binary_slice(item->body));
-    struct wp_buffer old = WP_BUFFER_INIT;
-    prekey->reports_pages = false; /* Bob has not opened the app since. */
-    assert_int_equal(wp_signed_append(&bob->keys.sign, WP_SIGNED_PREKEY, &prekey->base, &old), WP_OK);
-    wp_buffer_free(&bob->prekey);
-    bob->prekey = old;
-    bob_page("stat", "bed 4");
-    Wp__Reference about = WP__REFERENCE__INIT;
-    Wp__Thread thread = WP__THREAD__INIT;
-    Wp__Letter letter = WP__LETTER__INIT;
-    about.sender = wp_lend_text("ann");
-    about.id = wp_lend_bytes(cluster.id, WP_UUID_SIZE);
-    thread.page = &about;
-    letter.thread = &thread;
-    letter.text = wp_binary(wp_text_slice("give 2 units"));
-    agent_letter_send(bob, "ann", &letter);
-    assert_int_equal(home.link_asks, 0);
-    page_release(cat, 0, "overdue");
-    notify(ann, "covered", "cat", "");
-    assert_string_equal(replies(cat, "bed 4"), "give 2 units");
-}
-
-TEST(a_stat_that_is_raised_again_gets_its_links_again)
+TEST(a_stat_that_is_raised_again_gets_its_senders_texts_again)
 {
     bob_page("stat", "bed 4");
     type(ann, "bed 4", "I meant 14");
@@ -381,14 +271,12 @@ TEST(a_stat_that_is_raised_again_gets_its_links_again)
     rig_down(ann);
     agent_reconnect(ann);
     agent_settle();
-    assert_int_equal(home.count, 4);
+    assert_int_equal(home.count, 3);
     assert_memory_not_equal(cluster.id, home.links[0]->page->id.data, WP_UUID_SIZE);
     page_release(cat, 0, "overdue");
-    for (unsigned i = 2; i < 4; i++) {
-        assert_memory_equal(home.links[i]->page->id.data, cluster.id, WP_UUID_SIZE);
-        release(i, home.links[i]->lane == WP__LANE__URGENT ? ann : bob, cat);
-    }
-    assert_string_equal(replies(cat, "bed 4"), "I meant 14 give 2 units");
+    assert_memory_equal(home.links[2]->page->id.data, cluster.id, WP_UUID_SIZE);
+    release(2, ann, cat);
+    assert_string_equal(replies(cat, "bed 4"), "I meant 14");
 }
 
 TEST(a_recall_takes_the_link_back_and_does_not_claim_too_much)
@@ -438,7 +326,7 @@ TEST(a_message_that_never_left_has_no_link_to_recall)
     type(ann, "bed 4", "wrong patient");
     act(ann, "recall", "wrong patient");
     agent_reconnect(ann);
-    assert_int_equal(home.link_asks, 0);
+    assert_int_equal(home.count + home.recalls, 0);
 }
 
 TEST(another_device_of_the_writer_takes_the_link_back)
@@ -491,11 +379,11 @@ TEST(the_cluster_cannot_pass_off_another_text_as_a_link)
     link.sealed = cluster.sealed;
     link_release(&link, ann, cat);
     assert_null(found(cat, "bed 4"));
+    type(ann, "bed 4", "I meant 14");
     page_release(cat, 1, "overdue");
     assert_string_equal(text_at(found(cat, "bed 4"), "work.alert"), "answer");
 
     /* Nor can it name another writer. */
-    type(ann, "bed 4", "I meant 14");
     release(0, dan, cat);
     assert_null(found(cat, "I meant"));
     assert_string_equal(joined(at(screen(cat, "bed 4"), "to"), "chat"), "@ann");
@@ -748,7 +636,7 @@ TEST(recalling_a_page_recalls_what_its_sender_had_written_on_it)
 
 TEST(a_recall_reaches_a_forwards_reader_without_the_forwarder)
 {
-    bob_page("routine", "give insulin");
+    bob_page("urgent", "give insulin");
     forward(bob, "insulin", "dan");
     assert_non_null(found(dan, "insulin"));
     rig_down(bob);
@@ -756,112 +644,8 @@ TEST(a_recall_reaches_a_forwards_reader_without_the_forwarder)
     assert_null(found(dan, "insulin"));
 }
 
-TEST(a_follow_up_brings_a_new_holder_the_ended_page)
-{
-    page("urgent", "bed 4");
-    act(bob, "take", "bed 4");
-    type(bob, "bed 4", "give 2 units");
-    home.is_closed = true;
-    home.holder = "dan";
-    type(ann, "bed 4", "BP now 70");
-    time_pass(ann, 1);
-    assert_string_equal(parts_of(1), "dan/phone");
-    release(1, ann, dan);
-    assert_string_equal(replies(dan, "bed 4"), "give 2 units BP now 70");
-    act(dan, "cant", "bed 4");
-    assert_string_equal(text_at(found(ann, "bed 4"), "status.text"), "No answer: call");
-    act(dan, "take", "bed 4");
-    assert_string_equal(text_at(found(ann, "bed 4"), "status.text"), "Taken by dan");
-}
-
 #define SHOWS(device, words) assert_string_equal(text_at(found(device, "bed 4"), "status.text"), words)
 #define WORK(device, member) text_at(found(device, "bed 4"), "work." member)
-
-/* Ann follows up, after the role has passed to Dan. */
-static void successor_bring(void)
-{
-    home.is_closed = true;
-    home.holder = "dan";
-    type(ann, "bed 4", "BP now 70");
-    time_pass(ann, 1);
-    release(home.count - 1, ann, dan);
-    home.holder = "";
-    home.people[1] = "dan";
-}
-
-TEST(the_former_holder_hears_that_the_new_one_has_finished)
-{
-    page("urgent", "bed 4");
-    act(bob, "take", "bed 4");
-    successor_bring();
-    SHOWS(ann, "Taken by bob");
-    act(dan, "take", "bed 4");
-    SHOWS(bob, "Taken by dan");
-    ask(dan, json_pack("{s:s, s:s}", "do", "read", "chat", "@ann"));
-    act(dan, "finish", "bed 4");
-    SHOWS(ann, "Done");
-    SHOWS(bob, "Done");
-    assert_string_equal(WORK(bob, "hand_over"), "");
-    home.page_error = WP_E_NOT_FOUND; /* The cluster has dropped the list. */
-    time_pass(bob, 60000);
-    screen(bob, "bed 4");
-    rig_run(rig);
-    SHOWS(bob, "Done");
-}
-
-TEST(the_answer_of_somebody_who_is_not_listed_does_not_count)
-{
-    page("urgent", "bed 4");
-    act(bob, "take", "bed 4");
-    successor_bring();
-    home.people[1] = NULL;
-    act(dan, "take", "bed 4");
-    SHOWS(bob, "Taken by you");
-}
-
-TEST(a_reopened_page_awaits_the_roles_new_holder)
-{
-    page("urgent", "bed 4");
-    act(bob, "finish", "bed 4");
-    successor_bring();
-    SHOWS(ann, "Waiting for dan");
-    (void)snprintf(page_id, sizeof page_id, "%s", text_at(found(ann, "BP now 70"), "id"));
-    notify(ann, "unopened", "bob", "");
-    assert_string_equal(text_at(found(ann, "bed 4"), "status.note"), "dan has not opened your follow-up");
-    assert_string_equal(WORK(ann, "call.chat"), "@dan");
-    ask(dan, json_pack("{s:s, s:s}", "do", "read", "chat", "@ann"));
-    SHOWS(ann, "Waiting for dan");
-}
-
-static void only_the_former_holder_opens(const char *answer)
-{
-    page("urgent", "bed 4");
-    act(bob, answer, "bed 4");
-    successor_bring();
-    assert_string_equal(home.links[home.count - 1]->awaited, "dan");
-    ask(bob, json_pack("{s:s, s:s}", "do", "read", "chat", "@ann"));
-    (void)snprintf(page_id, sizeof page_id, "%s", text_at(found(ann, "BP now 70"), "id"));
-    notify(ann, "unopened", "dan", "");
-    assert_string_equal(text_at(found(ann, "bed 4"), "status.note"), "dan has not opened your follow-up");
-}
-
-TEST(a_former_holder_who_has_declined_does_not_stand_in_for_the_new_one)
-{
-    only_the_former_holder_opens("cant");
-}
-
-TEST(a_former_holder_who_has_finished_does_not_stand_in_for_the_new_one)
-{
-    only_the_former_holder_opens("finish");
-}
-
-TEST(a_former_holder_who_still_works_on_the_page_may_open_its_follow_up)
-{
-    page("urgent", "bed 4");
-    act(bob, "take", "bed 4");
-    successor_bring();
-    assert_string_equal(home.links[home.count - 1]->awaited, "");
-}
 
 TEST(a_role_without_a_number_offers_its_holders)
 {
@@ -870,92 +654,9 @@ TEST(a_role_without_a_number_offers_its_holders)
     entry.phone = wp_lend_text("4501");
     page("urgent", "bed 4");
     notify(ann, "unopened", "cardio", "");
-    assert_string_equal(WORK(ann, "call.chat"), "%cardio");
+    assert_string_equal(WORK(ann, "call.chat"), "@bob");
     wp_name_learn(ann->core, &entry);
     assert_string_equal(WORK(ann, "call.phone"), "4501");
-}
-
-/* Ann pages the role and adds Dan, who takes the page. */
-static void nurse_add(const char *lane)
-{
-    page(lane, "bed 4");
-    home.people[1] = "dan";
-    forward(ann, "bed 4", "dan");
-    SHOWS(ann, "Waiting for bob");
-    act(dan, "take", "bed 4");
-    SHOWS(ann, "Waiting for bob");
-}
-
-TEST(somebody_who_is_added_is_warned_with_the_sender_until_the_page_is_taken)
-{
-    nurse_add("urgent");
-    notify(ann, "unopened", "cardio", "");
-    notify(dan, "unopened", "cardio", "");
-    SHOWS(ann, "No answer: call");
-    SHOWS(dan, "No answer: call");
-    assert_string_equal(WORK(dan, "alert"), "call");
-    assert_string_equal(WORK(dan, "call.chat"), "%cardio");
-    act(bob, "take", "bed 4");
-    SHOWS(ann, "Taken by bob");
-    SHOWS(dan, "Taken by bob");
-}
-
-TEST(somebody_who_is_added_to_a_stat_is_warned_until_a_cover_takes_it)
-{
-    nurse_add("stat");
-    notify(dan, "unopened", "cardio", "");
-    SHOWS(dan, "No answer: call");
-    cover_takes("bed 4");
-    notify(dan, "acknowledged", "cat", "cover");
-    SHOWS(ann, "Taken by cat");
-    SHOWS(dan, "Taken by cat");
-    assert_non_null(at(found(dan, "bed 4"), "work.open"));
-}
-
-TEST(somebody_who_is_added_does_not_hide_a_cant)
-{
-    nurse_add("urgent");
-    act(bob, "cant", "bed 4");
-    SHOWS(ann, "No answer: call");
-    SHOWS(dan, "No answer: call");
-    SHOWS(bob, "Waiting for somebody else");
-    act(dan, "dismiss", "bed 4");
-    SHOWS(dan, "Taken by you");
-    act(dan, "finish", "bed 4");
-    SHOWS(dan, "Done");
-    SHOWS(ann, "No answer: call");
-}
-
-TEST(somebody_who_is_added_does_not_keep_a_follow_up_from_reopening_the_page)
-{
-    nurse_add("urgent");
-    act(bob, "finish", "bed 4");
-    type(ann, "bed 4", "BP now 70");
-    time_pass(ann, 1);
-    SHOWS(ann, "Waiting for bob");
-    SHOWS(bob, "Waiting for you");
-}
-
-TEST(only_those_who_must_answer_decide_the_status)
-{
-    page("urgent", "bed 4");
-    forward(ann, "bed 4", "dan");
-    SHOWS(ann, "Waiting for bob");
-    act(bob, "take", "bed 4");
-    SHOWS(ann, "Taken by bob");
-    SHOWS(bob, "Taken by you");
-    SHOWS(dan, "Waiting for you");
-    act(bob, "finish", "bed 4");
-    SHOWS(bob, "Done");
-    assert_non_null(at(found(bob, "bed 4"), "work.finished"));
-    SHOWS(ann, "Done");
-    assert_string_equal(text_at(found(ann, "bed 4"), "status.note"), "dan has not taken it");
-    assert_non_null(at(found(ann, "bed 4"), "work.open"));
-    act(dan, "take", "bed 4");
-    SHOWS(dan, "Taken by you");
-    SHOWS(bob, "Done");
-    SHOWS(ann, "Done");
-    assert_null(at(found(ann, "bed 4"), "work.open"));
 }
 
 /* A minute later, Ann gets a notice that carries its time. */
@@ -969,16 +670,6 @@ static void notify_later(const char *state, const char *person)
         ann, topic, (const char *[]){"wp-id", page_id, "wp-time", time, NULL}, wp_text_slice(""), "");
 }
 
-TEST(the_sender_is_warned_if_somebody_who_is_added_does_not_take_the_page)
-{
-    page("urgent", "bed 4");
-    forward(ann, "bed 4", "dan");
-    act(bob, "take", "bed 4");
-    notify_later("returned", "dan");
-    SHOWS(ann, "No answer: call");
-    assert_string_equal(text_at(found(ann, "bed 4"), "status.note"), "dan has not taken it");
-}
-
 TEST(a_page_waits_for_a_holder_who_has_taken_the_role_back)
 {
     page("urgent", "bed 4");
@@ -988,22 +679,13 @@ TEST(a_page_waits_for_a_holder_who_has_taken_the_role_back)
     SHOWS(ann, "Waiting for bob");
 }
 
-TEST(a_stat_that_has_had_two_holders_waits_for_its_role)
+TEST(a_stat_that_has_had_two_holders_waits_for_the_present_one)
 {
     page("stat", "bed 4");
     notify_later("routed", "bob");
     SHOWS(ann, "Waiting for bob");
     notify_later("routed", "cat");
-    SHOWS(ann, "Waiting for %cardio");
-}
-
-TEST(somebody_who_is_asked_instead_is_not_told_to_call)
-{
-    page("urgent", "bed 4");
-    ask(ann, json_pack("{s:s, s:I, s:s, s:b}", "do", "forward", "key", key_of(ann, "bed 4"), "to", "dan",
-                 "instead", true));
-    notify(dan, "unopened", "cardio", "");
-    SHOWS(dan, "Waiting for you");
+    SHOWS(ann, "Waiting for cat");
 }
 
 TEST(everybody_sees_the_list_and_who_gets_a_reply)

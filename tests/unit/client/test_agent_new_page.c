@@ -123,8 +123,6 @@ TEST(a_chat_forward_refuses_bad_members)
     rig_write(ann, "bob", "routine", "fever");
     assert_int_equal(refusal(bob, chat_forward(bob, "fever", "bob")), WP_E_INVALID);
     assert_int_equal(refusal(bob, chat_forward(bob, "fever", "%cardio")), WP_E_INVALID);
-    assert_int_equal(
-        refusal(bob, with(chat_forward(bob, "fever", "dan"), "as_page", json_integer(1))), WP_E_INVALID);
     assert_int_equal(refusal(bob, with(chat_forward(bob, "fever", "dan"), "utc_offset", json_string("CET"))),
         WP_E_INVALID);
     assert_int_equal(refusal(bob, with(chat_forward(bob, "fever", "dan"), "utc_offset", json_integer(86400))),
@@ -132,11 +130,11 @@ TEST(a_chat_forward_refuses_bad_members)
     assert_null(found(dan, "fever"));
 }
 
-TEST(a_page_or_a_forward_without_as_page_is_forwarded_as_it_is)
+TEST(only_a_page_is_forwarded_as_it_is)
 {
     rig_write(ann, "bob", "routine", "fever");
     forward(bob, "fever", "dan");
-    assert_string_equal(text_at(found(dan, "fever"), "from"), "ann");
+    assert_string_equal(text_at(found(dan, "fever"), "from"), "bob");
     rig_write(ann, "bob", "urgent", "bleeding");
     ask(bob, chat_forward(bob, "bleeding", "dan"));
     assert_string_equal(text_at(found(dan, "bleeding"), "from"), "ann");

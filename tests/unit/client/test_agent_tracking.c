@@ -1,4 +1,5 @@
-/* What a device reports about a page without a home, and what it makes of the cluster's warnings. */
+/* What a device reports about a page, and what it makes of the cluster's warnings before the page has a
+ * status. The stories cover the home's deadlines. */
 #include "base/error.h"
 #include "client/core/pages/stat.h"
 #include "tests/support/test.h"
@@ -20,7 +21,6 @@ static int (*rig_answer)(struct rig *, const char *, struct wp_slice, struct wp_
 static char reports[2000]; /* The RPCs, each followed by ";". */
 static int report_error;
 static char purposes[100]; /* Of each message that has one: "P", "O" or "C". */
-static unsigned published, published_at_forward;
 
 static const char *id_name(ProtobufCBinaryData id)
 {
@@ -37,20 +37,9 @@ static int report_answer(struct rig *own, const char *method, struct wp_slice qu
         for (size_t i = 0; i < ask->n_ids; i++) {
             REPORT(" %s", id_name(ask->ids[i]));
         }
-        if (ask->page.len > 0) {
-            REPORT(" on %s", id_name(ask->page));
-        }
     } else if (strcmp(method, "acknowledge") == 0 || strcmp(method, "decline") == 0) {
         const Wp__AcknowledgeAsk *ask = agent_unpack(&wp__acknowledge_ask__descriptor, question);
         REPORT("%s %s %s%s", method, ask->sender, id_name(ask->id), ask->opened ? "" : " unopened");
-    } else if (strcmp(method, "forward") == 0) {
-        const Wp__ForwardAsk *ask = agent_unpack(&wp__forward_ask__descriptor, question);
-        REPORT("%s %s %s at '%s' with %zu", ask->undone ? "undo" : "forward", id_name(ask->id), ask->person,
-            ask->address, ask->n_brought);
-        published_at_forward = published;
-    } else if (strcmp(method, "close") == 0) {
-        const Wp__RecallAsk *ask = agent_unpack(&wp__recall_ask__descriptor, question);
-        REPORT("close %s %s", id_name(ask->id), ask->address);
     } else {
         return rig_answer(own, method, question, out);
     }
@@ -62,7 +51,7 @@ static void purpose_note(
     struct rig_device *from, const struct wp_connection_publish *publish, const Wp__Sealed *sealed)
 {
     (void)from;
-    published += strcmp(publish->recipient, "dan") == 0;
+    (void)publish;
     if (sealed->purpose != WP__PURPOSE__PURPOSE_UNSTATED) {
         purposes[strlen(purposes)] = " POC"[sealed->purpose];
     }
@@ -70,12 +59,11 @@ static void purpose_note(
 
 static int set_up(void **state)
 {
-    homeless_setup(state);
+    setup(state);
     rig_answer = rig->answer;
     rig->answer = report_answer;
     reports[0] = '\0';
     report_error = WP_OK;
-    published = 0;
     memset(purposes, 0, sizeof purposes);
     return 0;
 }
@@ -146,11 +134,11 @@ TEST(only_the_first_sending_of_a_page_is_awaited)
     assert_string_equal(purposes, "CPPP");
     type(ann, "bed 2", "BP now 70");
     type(ann, "bed 3", "still there?");
-    forward(bob, "bed 2", "dan"); /* The page, its follow-up and the note. */
-    assert_string_equal(purposes, "CPPPOOOOO");
+    forward(bob, "bed 2", "dan");
+    assert_string_equal(purposes, "CPPP");
 }
 
-TEST(a_resend_after_a_restore_is_not_awaited)
+TEST(a_page_that_is_raised_after_a_restore_is_awaited)
 {
     rig_down(bob);
     page_to("bob", "urgent", "bed 2");
@@ -158,7 +146,7 @@ TEST(a_resend_after_a_restore_is_not_awaited)
     rig->epoch++;
     rig_down(ann);
     agent_reconnect(ann);
-    assert_string_equal(purposes, "O");
+    assert_string_equal(purposes, "P");
 }
 
 TEST(an_opening_is_stored_and_repeated_until_it_is_answered)
@@ -181,7 +169,7 @@ TEST(an_opening_is_stored_and_repeated_until_it_is_answered)
     REPORTED("");
 }
 
-TEST(a_follow_up_is_reported_with_its_page_and_a_reply_is_not)
+TEST(only_the_opening_of_the_page_itself_is_reported)
 {
     page("routine", "bed 2");
     message_read(bob, "bed 2");
@@ -191,7 +179,7 @@ TEST(a_follow_up_is_reported_with_its_page_and_a_reply_is_not)
     REPORTED("");
     type(ann, "bed 2", "BP now 70");
     message_read(bob, "BP now 70");
-    REPORTED("read @ann other on page;");
+    REPORTED("");
 }
 
 TEST(a_read_mark_from_another_device_is_reported)
@@ -202,86 +190,12 @@ TEST(a_read_mark_from_another_device_is_reported)
     REPORTED("read @ann page;read @ann page;"); /* The first device may lose its network in between. */
 }
 
-TEST(openings_and_takes_are_repeated_after_a_restore)
-{
-    page_to("bob", "urgent", "bed 2");
-    message_read(bob, "bed 2");
-    act(bob, "take", "bed 2");
-    REPORTED("read @ann page;acknowledge ann page;");
-    rig->epoch++;
-    rig_down(bob);
-    agent_reconnect(bob);
-    REPORTED("acknowledge ann page;read @ann page;");
-}
-
-TEST(every_take_and_ending_is_reported_and_no_refusal_is_shown)
-{
-    report_error = WP_E_NOT_FOUND;
-    page_to("#nurses", "urgent", "bed 2");
-    act(bob, "take", "bed 2");
-    REPORTED("acknowledge ann page;");
-    SHOWS(bob, "bed 2", "Taken by you");
-    page("routine", "bed 3");
-    act(bob, "cant", "bed 3");
-    act(ann, "finish", "bed 3");
-    REPORTED("close page %cardio;");
-    SHOWS(ann, "bed 3", "Closed, not taken");
-    OFFERS(ann, "bed 3", "forward reopen");
-}
-
-TEST(a_forward_is_reported_after_its_copies_and_undone_by_its_recall)
-{
-    page_to("bob", "urgent", "bed 2");
-    type(ann, "bed 2", "I meant bed 12, sorry");
-    rig->accept = purpose_note;
-    forward(ann, "I meant", "dan");
-    REPORTED("forward page dan at 'bob' with 1;");
-    assert_int_equal(published_at_forward, 3);
-    act(ann, "recall", "Forwarded to dan");
-    REPORTED("undo page dan at 'bob' with 0;");
-}
-
 /* Forwards a page to Dan, and lets nothing else happen yet. */
 static void forward_queue(struct rig_device *device, const char *text, const char *note)
 {
     json_int_t key = key_of(device, text);
     rig_ask(device, json_pack("{s:s, s:I, s:s, s:s}", "do", "forward", "key", key, "to", "dan", "text", note),
         NULL);
-}
-
-TEST(a_forward_that_crosses_the_correction_is_still_reported)
-{
-    system_page("K 7.2");
-    act(bob, "take", "K 7.2");
-    reports[0] = '\0';
-    rig->accept = purpose_note;
-    forward_queue(bob, "K 7.2", "give insulin");
-    while (published == 0) { /* The notice then arrives while the note is on its way. */
-        assert_true(rig_step(bob));
-    }
-    notify(bob, "replaced", "lab", "");
-    REPORTED("forward page dan at '' with 0;");
-    assert_non_null(found(dan, "give insulin"));
-    LISTS(dan, "K 7.2");
-}
-
-TEST(a_forward_is_reported_although_its_reader_was_quick_to_take_it)
-{
-    system_page("K 7.2");
-    act(bob, "take", "K 7.2");
-    rig->accept = purpose_note;
-    forward_queue(bob, "K 7.2", "give insulin");
-    while (published == 0) {
-        assert_true(rig_step(bob));
-    }
-    rig_down(bob); /* The copy has left, but Bob has no answer yet. */
-    rig_run(rig);
-    rig->now_ms += 60000;
-    act(dan, "take", "K 7.2");
-    reports[0] = '\0';
-    agent_reconnect(bob);
-    SHOWS(bob, "K 7.2", "Taken by dan");
-    assert_non_null(strstr(reports, "forward page dan")); /* Otherwise Dan would get no correction. */
 }
 
 TEST(a_queued_forward_fails_when_its_page_is_corrected_or_cancelled)
@@ -297,11 +211,10 @@ TEST(a_queued_forward_fails_when_its_page_is_corrected_or_cancelled)
         rig_up(bob);
         notify(bob, states[i], "lab", "");
         assert_null(found(dan, notes[i]));
-        SHOWS(bob, notes[i], "Not delivered: call");
+        SHOWS(bob, notes[i], "Not forwarded");
         REPORTED("");
     }
-    LISTS(dan, "Hb 5.1"); /* With Dan's keys at hand, the second copy had left before the notice came. */
-    SHOWS(dan, "Hb 5.1", "Withdrawn");
+    LISTS(dan, "");
 }
 
 TEST(a_queued_forward_fails_when_its_page_is_recalled)
@@ -316,27 +229,12 @@ TEST(a_queued_forward_fails_when_its_page_is_recalled)
     LISTS(dan, "");
 }
 
-TEST(cant_and_a_forward_back_or_on_answer_a_forward)
-{
-    page_to("bob", "urgent", "bed 2");
-    forward(bob, "bed 2", "dan");
-    message_read(dan, "bed 2");
-    act(dan, "cant", "bed 2");
-    REPORTED("forward page dan at '' with 0;read @ann page;decline ann page;");
-    forward(bob, "bed 2", "cat");
-    forward(cat, "bed 2", "bob");
-    REPORTED("forward page cat at '' with 0;decline ann page;");
-    forward(bob, "bed 2", "dan");
-    forward(dan, "bed 2", "cat");
-    REPORTED("forward page dan at '' with 0;decline ann page;forward page cat at '' with 0;");
-}
-
 TEST(a_forwarded_stat_rings_until_its_reader_takes_it)
 {
     page_to("bob", "stat", "pulse");
     OFFERS(bob, "pulse", "take cant forward finish");
     forward(bob, "pulse", "dan");
-    REPORTED("forward page dan at '' with 0;");
+    REPORTED("");
     SHOWS(ann, "pulse", "Waiting for dan");
     NOTES(ann, "pulse", "still with bob");
     NOTES(bob, "pulse", "still yours");
@@ -348,7 +246,7 @@ TEST(a_forwarded_stat_rings_until_its_reader_takes_it)
     for (int repeat = 0; repeat < 2; repeat++) {
         ask(dan, json_pack("{s:s, s:s}", "do", "acknowledge", "id", page_id));
     }
-    REPORTED("acknowledge ann page;");
+    REPORTED("");
     assert_int_equal(reminders_count(dan), 0);
     notify(ann, "acknowledged", "dan", "cover");
     notify(bob, "acknowledged", "dan", "cover");
@@ -365,7 +263,7 @@ TEST(somebody_whom_the_sender_has_only_added_does_not_end_the_stat)
     page_to("bob", "stat", "pulse");
     forward(ann, "pulse", "dan");
     act(dan, "take", "pulse");
-    REPORTED("forward page dan at 'bob' with 0;decline ann page;");
+    REPORTED("");
     assert_int_equal(reminders_count(dan), 0);
     SHOWS(ann, "pulse", "Waiting for bob");
     ALERTS(bob, "pulse", "answer");
@@ -373,21 +271,7 @@ TEST(somebody_whom_the_sender_has_only_added_does_not_end_the_stat)
     ask(ann, json_pack("{s:s, s:I, s:s, s:b}", "do", "forward", "key", key_of(ann, "pulse"), "to", "cat",
                  "instead", true));
     act(cat, "take", "pulse");
-    assert_non_null(strstr(reports, "acknowledge ann page;"));
-}
-
-TEST(nor_does_their_opening_of_a_follow_up_stand_in_for_the_takers)
-{
-    page_to("bob", "urgent", "bed 2");
-    act(bob, "take", "bed 2");
-    forward(ann, "bed 2", "dan");
-    act(dan, "take", "bed 2");
-    type(ann, "bed 2", "BP now 70");
-    message_read(dan, "BP now 70");
-    warn(ann, "unopened", "bob", "BP now 70");
-    NOTES(ann, "bed 2", "bob has not opened your follow-up");
-    type(dan, "bed 2", "worse");
-    assert_string_equal(text_at(found(bob, "worse"), "lane"), "urgent");
+    SHOWS(ann, "pulse", "Taken by cat");
 }
 
 TEST(a_taken_stat_rings_for_its_new_reader_until_they_decline)
@@ -397,7 +281,7 @@ TEST(a_taken_stat_rings_for_its_new_reader_until_they_decline)
     forward(bob, "pulse", "dan");
     assert_int_equal(reminders_count(dan), 1);
     act(dan, "decline", "pulse");
-    REPORTED("acknowledge ann page;forward page dan at '' with 0;decline ann page;");
+    REPORTED("acknowledge ann page;");
     assert_int_equal(reminders_count(dan), 0);
     assert_null(rig_listed(dan, "unacknowledged"));
     SHOWS(bob, "pulse", "Taken by you");
@@ -420,7 +304,7 @@ TEST(an_unopened_page_warns_until_it_is_read)
     page_to("bob", "urgent", "bed 2");
     warn(ann, "unopened", "bob", "bed 2");
     SHOWS(ann, "bed 2", "No answer: call");
-    NOTES(ann, "bed 2", "bob has not opened it");
+    NOTES(ann, "bed 2", "waiting for bob");
     ALERTS(ann, "bed 2", "call");
     assert_string_equal(joined(rig_listed(ann, "warned"), "text"), "bed 2");
     message_read(bob, "bed 2");
@@ -462,7 +346,7 @@ TEST(only_a_roles_present_holder_ends_the_warning)
     page_release(cat, 1, "role");
     message_read(bob, "bed 2");
     warn(ann, "unopened", "cardio", "bed 2");
-    NOTES(ann, "bed 2", "cat has not opened it");
+    NOTES(ann, "bed 2", "waiting for cat");
     message_read(cat, "bed 2");
     SHOWS(ann, "bed 2", "Waiting for cat");
 }
@@ -496,40 +380,6 @@ TEST(a_page_that_the_step_of_a_vacant_role_does_not_open_warns_its_sender)
     ALERTS(ann, "bed 2", "call");
 }
 
-TEST(a_warning_does_not_send_the_sender_to_somebody_who_has_said_cant)
-{
-    page("urgent", "bed 2"); /* Bob and Cat stand for the members of a vacant role's step. */
-    warn(ann, "routed", "cat", "bed 2");
-    page_release(cat, 1, "role");
-    act(cat, "cant", "bed 2");
-    warn(ann, "unopened", "cardio", "bed 2");
-    NOTES(ann, "bed 2", "%cardio has not opened it");
-}
-
-TEST(a_members_cant_leaves_a_teams_page_unanswered_until_another_opens_it)
-{
-    page_to("#nurses", "urgent", "bed 2");
-    page_to("#nurses", "urgent", "bed 3");
-    message_read(bob, "bed 2");
-    SHOWS(ann, "bed 2", "Waiting for #nurses");
-    act(bob, "cant", "bed 2"); /* His opening has ended the cluster's deadline. */
-    SHOWS(ann, "bed 2", "No answer: call");
-    NOTES(ann, "bed 2", "nobody else has opened it");
-    ALERTS(ann, "bed 2", "call");
-    SHOWS(ann, "bed 3", "Waiting for #nurses");
-    message_read(dan, "bed 2");
-    SHOWS(ann, "bed 2", "Waiting for #nurses");
-}
-
-TEST(a_members_cant_does_not_end_the_warning)
-{
-    page_to("#nurses", "urgent", "bed 2");
-    warn(ann, "unopened", "nurses", "bed 2");
-    message_read(bob, "bed 2");
-    act(bob, "cant", "bed 2");
-    SHOWS(ann, "bed 2", "No answer: call");
-}
-
 TEST(a_new_member_has_the_teams_replies_under_the_page_that_the_cluster_released)
 {
     cluster.last_resort = "cat";
@@ -544,57 +394,6 @@ TEST(a_new_member_has_the_teams_replies_under_the_page_that_the_cluster_released
     assert_string_equal(joined(at(screen(cat, "bed 2"), "replies"), "text"), "on my way BP now 70");
     assert_null(at(found(cat, "on my way"), "caution"));
     LISTS(cat, "bed 2");
-}
-
-TEST(an_unopened_follow_up_does_not_lie_under_taken)
-{
-    page_to("#nurses", "urgent", "bed 2");
-    act(bob, "take", "bed 2");
-    type(ann, "bed 2", "BP now 70");
-    message_read(dan, "BP now 70");
-    warn(ann, "unopened", "bob", "BP now 70");
-    SHOWS(ann, "bed 2", "No answer: call");
-    NOTES(ann, "bed 2", "bob has not opened your follow-up");
-    CALLS(ann, "bed 2", "@bob");
-    message_read(bob, "BP now 70");
-    SHOWS(ann, "bed 2", "Taken by bob");
-    type(ann, "bed 2", "wrong patient");
-    warn(ann, "unopened", "bob", "wrong patient");
-    ALERTS(ann, "bed 2", "call");
-    act(ann, "recall", "wrong patient");
-    SHOWS(ann, "bed 2", "Taken by bob");
-}
-
-TEST(a_returned_forward_goes_back_to_its_forwarder_and_can_still_be_taken)
-{
-    page_to("bob", "urgent", "bed 2");
-    act(bob, "take", "bed 2");
-    forward(bob, "bed 2", "dan");
-    OFFERS(bob, "bed 2", "forward");
-    warn(ann, "returned", "dan", "bed 2");
-    warn(bob, "returned", "dan", "bed 2");
-    SHOWS(ann, "bed 2", "No answer: call");
-    CALLS(ann, "bed 2", "@bob");
-    NOTES(bob, "bed 2", "dan has not taken it; still yours");
-    ALERTS(bob, "bed 2", "call");
-    CALLS(bob, "bed 2", "@dan");
-    OFFERS(bob, "bed 2", "forward finish");
-    act(bob, "dismiss", "bed 2");
-    SHOWS(bob, "bed 2", "Taken by you");
-    act(dan, "take", "bed 2");
-    SHOWS(ann, "bed 2", "Taken by dan");
-    SHOWS(bob, "bed 2", "Taken by dan");
-}
-
-TEST(a_new_forward_has_its_own_deadline)
-{
-    page_to("bob", "urgent", "bed 2");
-    forward(bob, "bed 2", "dan");
-    warn(bob, "returned", "dan", "bed 2");
-    forward(bob, "bed 2", "dan");
-    SHOWS(bob, "bed 2", "Waiting for dan");
-    warn(bob, "returned", "dan", "bed 2");
-    SHOWS(bob, "bed 2", "No answer: call");
 }
 
 TEST(a_resend_takes_the_place_of_the_notice_which_opens_nothing)
@@ -654,7 +453,7 @@ TEST(an_unopened_page_leaves_its_former_holder_and_returns_with_the_role)
     role_notify(bob, "role-ended");
     SHOWS(bob, "bed 1", "Waiting for you");
     SHOWS(bob, "bed 2", "Waiting for %cardio");
-    OFFERS(bob, "bed 2", "take forward finish hide");
+    OFFERS(bob, "bed 2", "take cant forward finish hide");
     role_notify(bob, "role");
     SHOWS(bob, "bed 2", "Waiting for you");
     role_notify(bob, "role-ended");
