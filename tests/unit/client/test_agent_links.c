@@ -581,6 +581,8 @@ TEST(a_recalled_forward_removes_its_reader_whatever_they_wrote)
     assert_null(found(dan, "coming"));
 
     forward(bob, "bed 4", "dan");
+    home.people[1] = "dan";
+    time_pass(ann, 20000); /* Her list is fetched again. */
     type(ann, "bed 4", "thanks");
     assert_non_null(found(dan, "thanks"));
 }
