@@ -24,6 +24,18 @@ def screens(home):
     return {**found, "chats": [row for row in found["chats"] if row["id"] != "@wardpost"]}
 
 
+def comparable(shown, level):
+    """A page from below level 6 has its last status only on the devices that stored it. Its texts must agree."""
+    if level >= 6:
+        return shown
+    return {screen: [{name: value for name, value in row.items() if name not in ("status", "work", "caution")}
+                     for row in rows] for screen, rows in shown.items() if screen != "open pages"}
+
+
+def changes(left, user, home):
+    return differences(*(comparable(shown, left.release.level) for shown in (left.screens[user], screens(home))))
+
+
 def sign_in(left, version, link):
     home = left.make_home(version, link, PIN, "shared")
     home.ask("unlock", pin=PIN)
@@ -76,13 +88,13 @@ def test_history_and_shifts_open_whole(left):
     noor.ask("unlock", pin=PIN)
     noor.online()
     assert noor.ask("state")["until"] == left.until
-    assert differences(left.screens["noor"], screens(noor)) == []
+    assert changes(left, "noor", noor) == []
     assert [(row["current"], "ended" in row) for row in left.sign_ins] == [(True, False), (False, True)]
     assert restricted(noor.ask("sign-ins")["sign_ins"], left.sign_ins) == left.sign_ins
     # The released link has the secrets of Omar's keys.
     omar = left.make_home(CURRENT, left.link, device="new")
     omar.await_replay()
-    assert differences(left.screens["omar"], screens(omar)) == []
+    assert changes(left, "omar", omar) == []
 
     # The session ends on time. The link for the next one derives Noor's keys from the released history.key.
     for home in omar, noor:
@@ -92,4 +104,4 @@ def test_history_and_shifts_open_whole(left):
     cluster.start_all(CURRENT)
     wait_until(lambda: not devices(cluster, "noor"), 30, "the end of the shift")
     third = sign_in(left, CURRENT, cluster.link("noor", "--shift"))
-    assert differences(left.screens["noor"], screens(third)) == []
+    assert changes(left, "noor", third) == []

@@ -240,14 +240,17 @@ def test_drafts_groups_roles_recalls_and_declines_of_a_home_open_whole(left):
 
 
 # What a page's conversion to a last status may change. Its texts and `work.open` are not among these.
-CONVERTED = {"status", "actions", "alert", "version", "forwarded_by", "handed_on", "forwards", "taken", "awaiting",
-             "unacknowledged", "acknowledgeable", "declinable", "to", "also", "link"}
+CONVERTED = {"status", "actions", "alert", "version", "forwarded_by", "handed_on", "forwards", "taken",
+             "awaiting", "hand_over", "progress", "unacknowledged", "acknowledgeable", "declinable", "to", "also",
+             "link"}
 
 
 def lasting(shown, level):
     """What a release has shown at a feature level, without the members that the current client works out differently."""
-    changed = {"starts_urgent", *(CONVERTED if level < 6 else ())}
+    changed = {"starts_urgent", "corrects", "declined", *(CONVERTED if level < 6 else ())}
     if isinstance(shown, dict):
+        if shown.get("name") == "somebody else":  # The status now names that person.
+            changed |= {"name", "text"}
         return {name: lasting(value, level) for name, value in shown.items() if name not in changed}
     return [lasting(value, level) for value in shown] if isinstance(shown, list) else shown
 

@@ -16,6 +16,7 @@ from screens import differences
 from . import test_history, test_homes
 from .test_open_pages import CHAIN, DEADLINE_S, Pages
 from .test_stored import LANES, assert_only_the_logs_have, by_lane, directory, mailbox, publish
+from .test_history import comparable
 from .versions import ACT, CURRENT, HISTORY, V0_5, V0_6, recorded_by, restricted, served_level, stored_since
 from .ward import PIN
 
@@ -232,7 +233,7 @@ class Killed(Pages):
         for text in each_round("stat waiting", "urgent waiting"):
             self.ann.await_status(text, "No answer: call")
         for text in each_round("stat forwarded", "urgent forwarded"):
-            self.ben.await_text(text, lambda row: "returned" in row or "came_back" in row["work"])
+            self.ben.await_text(text, lambda row: ("came_back" if self.level >= 6 else "untracked") in row["work"])
 
     def assert_queues_arrive(self):
         cluster = self.cluster
@@ -256,7 +257,7 @@ class Killed(Pages):
         new.await_replay()
 
         def differing():
-            return differences(history_of(self.ann), history_of(new))
+            return differences(*(comparable(history_of(home), self.level) for home in (self.ann, new)))
 
         try:
             wait_until(lambda: not differing(), 30, "the same screens")
@@ -277,8 +278,14 @@ class Killed(Pages):
                 if "waiting" in name:
                     home.read(f"follow-up to {text}")
                 act(home, "finish", text)
-        for text in each_round(*takers):
-            ann.await_status(text, "Closed, not taken" if takers[text.rpartition(" ")[0]] is ann else "Done")
+        for name, home in takers.items():
+            for text in each_round(name):
+                if self.level >= 6:
+                    ann.await_status(text, "Done")
+                else:  # The page is no longer tracked, so its sender does not hear of the Done.
+                    # A device may learn that only from the refusal of its Done, which then has to be repeated.
+                    home.await_text(text, lambda row: "untracked" in row["work"])
+                    assert "open" not in home.ask("finish", key=home.read(text))["message"]["work"]
         for text in each_round("result waiting"):
             act(cem, "finish", text)
             cem.await_status(text, "Done")
