@@ -74,7 +74,10 @@ const char *wp_show_lane(const json_t *message)
 
 const char *wp_show_later(const json_t *message)
 {
-    return wp_json_true(message, "has_later_report") ? "LATER REPORT EXISTS" : "";
+    if (wp_json_true(message, "has_later_report")) {
+        return "LATER REPORT EXISTS";
+    }
+    return json_object_get(message, "first_sent") ? "Sent again after a restore" : "";
 }
 
 void wp_show_reactions(const json_t *message, char ret_text[WP_LINE_SIZE])
