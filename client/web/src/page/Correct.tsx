@@ -28,7 +28,7 @@ export function Correct({ page, show, onClose }: { page: Page; show: Show; onClo
         <label>
           The whole page, corrected
           <textarea
-            rows={4}
+            rows={3}
             dir="auto"
             autocomplete="off"
             spellcheck={false}

@@ -36,14 +36,16 @@ function Group({ title, children }: { title: string; children: ComponentChildren
   );
 }
 
-/** A reply is shown under its page, which names the patient. */
+/** A reply is shown under its page, which names the patient. An earlier heading takes that place, struck out. */
 function ReplyHit({ reply, show }: { reply: Message; show: Show }): VNode {
   return (
     <li>
       <button type="button" class="page-row" onClick={() => show(reply)}>
-        <Clipped>
-          <bdi>{visible(reply.page_text ?? "")}</bdi>
-        </Clipped>
+        {!reply.heading && (
+          <Clipped>
+            <bdi>{visible(reply.page_text ?? "")}</bdi>
+          </Clipped>
+        )}
         <span class="line detail">
           {(reply.heading ?? reply.crossed) ? (
             <ReplyPreview reply={reply} />
