@@ -288,6 +288,8 @@ class Killed(Pages):
                     assert "open" not in home.ask("finish", key=home.read(text))["message"]["work"]
         for text in each_round("result waiting"):
             act(cem, "finish", text)
+            if self.level < 6:
+                cem.ask("finish", key=cem.await_text(text, lambda row: "untracked" in row["work"])["key"])
             cem.await_status(text, "Done")
             ben.await_text(text, lambda row: row.get("acknowledged", {}).get("person") == "cem")
         for name in ROUNDS if self.level >= 6 else ():
