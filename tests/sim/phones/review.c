@@ -32,8 +32,6 @@ SIM_CHECK(corrected, "S-corrected", "whoever has a page that was corrected has t
 
 SIM_HAZARD(text_lost, "H-result-without-text",
     "a system's page that is sent while a router fails arrives as a notice");
-SIM_HAZARD(reply_lost, "H-text-without-key",
-    "a text that is written while a router fails reaches a reader only as a notice");
 SIM_HAZARD(stat_stays_open, "H-stat-outlasts-correction",
     "an urgent correction that is sent while a router fails leaves its STAT open, and misses the covers");
 
@@ -131,9 +129,6 @@ static void arrival_judge(const struct sim_views *views, const struct sim_post *
         bool is_missing = (owed & ~holders) || !holders;
         if (is_missing && is_only_noticed(views, owed)) {
             sim_verdict_hazard(&text_lost, post);
-        } else if (is_missing && post != page && sim_faults_count() > 0 &&
-                   sim_views_post(views, owed & ~holders, post)) {
-            sim_verdict_hazard(&reply_lost, post);
         } else if (is_missing) {
             sim_verdict_breach(
                 &arrived, post, "somebody lacks it, and %s reads \"%s\"", post->writer, sim_status_text(own));
