@@ -53,14 +53,6 @@ static bool text_find(struct wp_core *core, int64_t key, const char *writer, uin
     return false;
 }
 
-static const char *name_of(struct wp_core *core, const char *person)
-{
-    if (strcmp(person, core->identity.user) == 0) {
-        return "you";
-    }
-    return wp_text_copy(core, wp_display_name(core, person));
-}
-
 /* What follows "Written before Marta saw". Sets the member `key` of `out`. */
 static json_t *missed_json(struct wp_core *core, int64_t page, const struct wp_page_text *missed, json_t *out)
 {
@@ -77,10 +69,10 @@ static json_t *missed_json(struct wp_core *core, int64_t page, const struct wp_p
         return json_string(" a message that was withdrawn");
     }
     if (!is_stored || text->lost || row.is_damaged || wp_copy_is_unproven(text)) {
-        return json_sprintf(" a message from %s", name_of(core, missed->writer));
+        return json_sprintf(" a message from %s", wp_name_in_sentence(core, missed->writer));
     }
     if (row.body.size == 0) {
-        return json_sprintf(" a photo from %s", name_of(core, missed->writer));
+        return json_sprintf(" a photo from %s", wp_name_in_sentence(core, missed->writer));
     }
     const struct wp_slice excerpt = wp_excerpt(row.body);
     json_t *words = wp_text_json(excerpt);
@@ -94,7 +86,7 @@ static const char *winner_name(struct wp_core *core, const struct wp_page_status
 {
     for (const struct wp_page_part *part = status->parts; part < status->parts + status->part_count; part++) {
         if (part->side == WP_SIDE_ANSWERER && part->has_taken && strcmp(part->name, loser) != 0) {
-            return name_of(core, part->name);
+            return wp_name_in_sentence(core, part->name);
         }
     }
     return "a colleague";
@@ -114,7 +106,7 @@ static json_t *crossed_json(struct wp_core *core, const Wp__HomeMessage *message
         return NULL;
     }
     json_t *out = json_object(), *missed = NULL, *note;
-    const char *writer = name_of(core, text->writer),
+    const char *writer = wp_name_in_sentence(core, text->writer),
                *winner = winner_name(core, &buffer.status, text->writer);
     if (text->crossed != 0) {
         missed = missed_json(core, message->page_key, &buffer.texts[text->crossed - 1], out);

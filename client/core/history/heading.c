@@ -230,9 +230,7 @@ static void page_json_add(struct wp_core *core, int64_t key, const Wp__HomeMessa
     }
     member_copy(out, present, "text");
     member_copy(out, present, "photo");
-    if (headings.lacks_newest) {
-        json_object_set_new(out, "lacks_correction", json_true());
-    }
+    wp_flag_add(out, "lacks_correction", headings.lacks_newest);
     json_decref(present);
 }
 
@@ -319,9 +317,7 @@ void wp_heading_json_add(struct wp_core *core, int64_t key, const Wp__HomeMessag
         page_json_add(core, key, message, out);
     } else if (message->page_key != 0) {
         json_object_set_new(out, "heading", earlier_heading_json(core, key, message, &is_heading));
-        if (is_heading) {
-            json_object_set_new(out, "correction", json_true());
-        }
+        wp_flag_add(out, "correction", is_heading);
         if (json_object_get(json_object_get(out, "quote"), "key")) {
             quote_complete(core, key, message, json_object_get(out, "quote"));
         }

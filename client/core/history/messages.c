@@ -19,7 +19,6 @@
 #include "client/core/history/photos.h"
 #include "client/core/history/preferences.h"
 #include "client/core/history/retention.h"
-#include "client/core/keys/contacts.h"
 #include "client/core/people/groups.h"
 #include "client/core/people/names.h"
 #include "client/core/state/effects.h"

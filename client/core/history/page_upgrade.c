@@ -4,10 +4,8 @@
 
 #include "base/error.h"
 #include "base/try.h"
-#include "client/core/history/lists.h"
 #include "client/core/history/messages.h"
 #include "client/core/history/thread.h"
-#include "client/core/status/home_status.h"
 #include "client/core/status/page_facts.h"
 #include "client/core/status/status.h"
 

@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/try.h"
-#include "client/core/keys/contacts.h"
 #include "client/core/state/effects.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"

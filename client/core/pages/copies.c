@@ -18,7 +18,6 @@
 #include "client/core/history/sequence.h"
 #include "client/core/keys/contacts.h"
 #include "client/core/outbox/outbox.h"
-#include "client/core/pages/stat.h"
 #include "client/core/status/proof.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/thread_status.h"

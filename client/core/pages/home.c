@@ -10,7 +10,6 @@
 #include "client/core/pages/page_people.h"
 #include "client/core/pages/relief.h"
 #include "client/core/pages/stat.h"
-#include "client/core/state/questions.h"
 #include "client/core/status/correction_status.h"
 #include "client/core/status/home_status.h"
 #include "proto/address.h"
@@ -148,7 +147,7 @@ bool wp_home_status_merge(
         wp_list_set(core, WP_LIST_WARNED, key, true);
     }
     if (status->is_homeless || status->epoch < core->epoch) {
-        wp_page_untrack(core, key, page);
+        page->is_untracked = true;
     }
     return !core->failed;
 }
@@ -176,11 +175,6 @@ void wp_home_status_take(struct wp_core *core, int64_t key, Wp__PageStatus *stat
         wp_stat_ring_again(core, key);
     }
     wp_relief_review(core, key);
-}
-
-void wp_page_untrack(struct wp_core *, int64_t, Wp__HomeMessage *page)
-{
-    page->is_untracked = true;
 }
 
 int wp_page_put_away(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *page, bool is_done)
@@ -211,10 +205,34 @@ int wp_page_put_away(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *
     return wp_stat_save(core, row, page);
 }
 
+void wp_page_statement_take(
+    struct wp_core *core, const char *person, const Wp__Answer *answer, uint64_t time_ms)
+{
+    Wp__HomeNotice notice = WP__HOME_NOTICE__INIT;
+    Wp__HomeEvent event = WP__HOME_EVENT__INIT;
+    if (!answer || !answer->page || answer->page->id.len != WP_UUID_SIZE ||
+        !wp_address_valid(answer->page->sender) ||
+        (answer->kind == WP__ANSWER__KIND__ENDED) != (strcmp(person, answer->page->sender) == 0)) {
+        return;
+    }
+    if (answer->kind == WP__ANSWER__KIND__DONE || answer->kind == WP__ANSWER__KIND__ENDED) {
+        event.kind = WP__HOME_EVENT__KIND__DONE;
+    } else if (answer->kind == WP__ANSWER__KIND__HIDDEN) {
+        event.kind = WP__HOME_EVENT__KIND__HIDDEN;
+    } else if (answer->kind != WP__ANSWER__KIND__ACCEPTED) {
+        return;
+    }
+    notice.kind = WP__HOME_NOTICE__KIND__EVENT;
+    notice.event = &event;
+    notice.name = wp_lend_text(person);
+    notice.time_ms = time_ms;
+    notice.signed_for = answer->page->sender;
+    wp_stat_notice_take(core, wp_binary_slice(answer->page->id), &notice);
+}
+
 /* Only a device of release 0.6.0 tells other people, once it has gone on without the page's home. Anybody who
  * knows a page's ID can write that, so it never makes the status more reassuring. */
-bool wp_page_statement_merge(
-    struct wp_core *core, int64_t key, Wp__HomeMessage *page, const Wp__HomeNotice *statement)
+bool wp_page_statement_merge(struct wp_core *core, Wp__HomeMessage *page, const Wp__HomeNotice *statement)
 {
     struct wp_page_status_buffer buffer;
     const Wp__HomeEvent__Kind kind = statement->event->kind;
@@ -232,7 +250,7 @@ bool wp_page_statement_merge(
     bool is_party = is_own || wp_part_find(wp_home_status_get(core, page, &buffer), statement->name) ||
                     wp_message_had(page, statement->name);
     if (is_party && wp_page_has_home(page)) {
-        wp_page_untrack(core, key, page);
+        page->is_untracked = true;
     }
     return is_party;
 }

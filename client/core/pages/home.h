@@ -13,13 +13,13 @@ bool wp_home_status_merge(
 /* The same for the stored page `key`, which is saved. */
 void wp_home_status_take(struct wp_core *core, int64_t key, Wp__PageStatus *status);
 
-/* The cluster no longer has the page, which keeps its last status. The caller saves the page. */
-void wp_page_untrack(struct wp_core *core, int64_t key, Wp__HomeMessage *page);
 /* This user finishes or hides the page, or confirms its withdrawal, on their own devices only. Saves it. */
 [[nodiscard]] int wp_page_put_away(
     struct wp_core *core, struct wp_row *row, Wp__HomeMessage *page, bool is_done);
-/* Takes a statement that has an `event`. Returns whether the caller has to save the page. */
-bool wp_page_statement_merge(
-    struct wp_core *core, int64_t key, Wp__HomeMessage *page, const Wp__HomeNotice *statement);
+/* Takes the signed letter in which another device says so, or keeps it if its page has yet to arrive. */
+void wp_page_statement_take(
+    struct wp_core *core, const char *person, const Wp__Answer *answer, uint64_t time_ms);
+/* Applies the notice that it has become. Returns whether the caller has to save the page. */
+bool wp_page_statement_merge(struct wp_core *core, Wp__HomeMessage *page, const Wp__HomeNotice *statement);
 
 #endif

@@ -12,7 +12,6 @@
 #include "client/core/history/thread.h"
 #include "client/core/outbox/act_queue.h"
 #include "client/core/pages/stat.h"
-#include "client/core/pages/statement.h"
 #include "client/core/people/groups.h"
 #include "client/core/status/proof.h"
 #include "client/core/status/stat_status.h"

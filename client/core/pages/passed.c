@@ -8,7 +8,6 @@
 #include "base/error.h"
 #include "client/core/history/messages.h"
 #include "client/core/history/original.h"
-#include "client/core/history/photos.h"
 #include "client/core/history/reports.h"
 #include "client/core/history/sequence.h"
 #include "client/core/history/thread.h"
@@ -23,7 +22,6 @@
 #include "client/core/status/proof.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
-#include "proto/group_id.h"
 
 static bool is_well_formed(const Wp__Passed *passed, const Wp__Letter *letter)
 {

@@ -9,14 +9,12 @@
 
 #include "base/error.h"
 #include "base/json.h"
-#include "base/try.h"
 #include "client/core/history/lists.h"
 #include "client/core/history/messages.h"
 #include "client/core/history/thread.h"
 #include "client/core/outbox/act_queue.h"
 #include "client/core/outbox/channel.h"
 #include "client/core/pages/home.h"
-#include "client/core/pages/statement.h"
 #include "client/core/state/effects.h"
 #include "client/core/state/questions.h"
 #include "client/core/status/correction_status.h"
@@ -420,7 +418,7 @@ static void notice_save(struct wp_core *core, int64_t key, Wp__HomeNotice *notic
     }
     bool has_changed;
     if (notice->event) {
-        has_changed = wp_page_statement_merge(core, key, message, notice);
+        has_changed = wp_page_statement_merge(core, message, notice);
     } else if (notice->signed_for[0]) {
         has_changed = statement_merge(core, message, notice);
     } else {

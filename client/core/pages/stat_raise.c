@@ -14,7 +14,6 @@
 #include "client/core/history/thread.h"
 #include "client/core/keys/contacts.h"
 #include "client/core/outbox/act_queue.h"
-#include "client/core/pages/home.h"
 #include "client/core/pages/outcome.h"
 #include "client/core/pages/stat.h"
 #include "client/core/pages/tracking.h"
@@ -231,7 +230,7 @@ void wp_stat_raise_done(struct wp_core *core, const Wp__HomeOutgoing *outgoing, 
     if (!error && outgoing->lane != WP__LANE__ROUTINE) {
         own_page_retrack(core, outgoing->message, true);
     } else if (wp_message_get(core, outgoing->message, &row, &page) == WP_OK) {
-        wp_page_untrack(core, row.key, page);
+        page->is_untracked = true;
         wp_message_change_quietly(core, &row, page);
     }
     wp_stat_lapse(core, outgoing->message, error != WP_OK);

@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "base/json.h"
+#include "proto/group_id.h"
 #include "proto/profile.h"
 
 #define NAMES_MAX 10000U
@@ -163,6 +164,17 @@ const char *wp_display_name(struct wp_core *core, const char *address)
     wp_name_add(core, NULL, "name", address);
     const char *name = wp_json_string(wp_name_peek(core, address), "name");
     return name && name[0] ? name : address;
+}
+
+const char *wp_name_in_sentence(struct wp_core *core, const char *address)
+{
+    if (strcmp(address, core->identity.user) == 0) {
+        return "you";
+    }
+    if (wp_group_id_of_chat(address)) {
+        return "the group";
+    }
+    return wp_display_name(core, address);
 }
 
 json_t *wp_peer_json(struct wp_core *core, const char *address)

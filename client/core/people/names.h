@@ -22,6 +22,8 @@ bool wp_name_is_signed_out(struct wp_core *core, const char *user);
 json_t *wp_peer_json(struct wp_core *core, const char *address);
 /* Likewise returns the display name, borrowed, or else the address. */
 const char *wp_display_name(struct wp_core *core, const char *address);
+/* The same, or "you", or "the group". */
+const char *wp_name_in_sentence(struct wp_core *core, const char *address);
 /* Returns the cached {"name", "title", "department", "deactivated"}, borrowed, or NULL. Does not make the
  * name wanted. */
 const json_t *wp_name_peek(const struct wp_core *core, const char *user);

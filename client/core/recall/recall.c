@@ -110,15 +110,6 @@ static void ids_find(struct wp_core *core, int64_t key, const Wp__HomeMessage *m
     }
 }
 
-static bool is_cover(const Wp__HomeMessage *message, const char *person)
-{
-    bool found = false;
-    for (size_t i = 0; message->stat && i < message->stat->n_covers && !found; i++) {
-        found = strcmp(message->stat->covers[i], person) == 0;
-    }
-    return found;
-}
-
 /* Letter.outline. It borrows from `message`. */
 static Wp__Letter outline_make(const Wp__HomeMessage *message, ProtobufCBinaryData id)
 {
@@ -195,8 +186,8 @@ static bool letter_queue(
     if (is_taken || may_be_order || needs_confirming(core, key, message)) {
         letter.answer = &taken;
     }
-    if (person &&
-        is_cover(message, person->person)) { /* A cover already has a notice, and needs no marker. */
+    /* A cover already has a notice, and needs no marker. */
+    if (person && wp_names_have(wp_stat_of(message)->covers, wp_stat_of(message)->n_covers, person->person)) {
         letter.without = &person->person;
         letter.n_without = 1;
     } else if (to.kind == WP_ADDRESS_TEAM) {
@@ -372,22 +363,13 @@ void wp_recall_repeat(struct wp_core *core, struct wp_row *row, Wp__HomeMessage 
     }
 }
 
-static bool has_person(const Wp__HomeMessage *message, const char *name)
-{
-    bool found = false;
-    for (size_t i = 0; i < message->n_people && !found; i++) {
-        found = strcmp(message->people[i]->person, name) == 0;
-    }
-    return found;
-}
-
 /* Those who joined the team after the message get no marker. */
 static void newcomers_name(
     struct wp_core *core, const Wp__HomeMessage *message, const Wp__HomeContact *team, Wp__Letter *letter)
 {
     letter->without = (char **)wp_arena_alloc(&core->arena, WITHOUT_MAX * sizeof *letter->without);
     for (size_t i = 0; letter->without && i < team->n_members && letter->n_without < WITHOUT_MAX; i++) {
-        if (!has_person(message, team->members[i])) {
+        if (!wp_message_had(message, team->members[i])) {
             letter->without[letter->n_without++] = team->members[i];
         }
     }

@@ -11,7 +11,6 @@
 #include "base/log.h"
 #include "client/core/history/messages.h"
 #include "client/core/outbox/outbox.h"
-#include "client/core/pages/home.h"
 #include "client/core/pages/outcome.h"
 #include "client/core/pages/stat.h"
 #include "client/core/pages/stat_raise.h"
@@ -244,7 +243,7 @@ static void page_untrack(struct wp_core *core, int64_t key, bool is_recent)
         page->unrecorded) {
         return;
     }
-    wp_page_untrack(core, key, page);
+    page->is_untracked = true;
     if (is_recent) {
         wp_message_change_quietly(core, &row, page);
     } else {

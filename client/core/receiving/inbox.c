@@ -31,6 +31,7 @@
 #include "client/core/outbox/reactions.h"
 #include "client/core/pages/following.h"
 #include "client/core/pages/forwards.h"
+#include "client/core/pages/home.h"
 #include "client/core/pages/merge.h"
 #include "client/core/pages/missing_link.h"
 #include "client/core/pages/outcome.h"
@@ -40,7 +41,6 @@
 #include "client/core/pages/replaced_page.h"
 #include "client/core/pages/stat.h"
 #include "client/core/pages/stat_raise.h"
-#include "client/core/pages/statement.h"
 #include "client/core/pages/tracking.h"
 #include "client/core/pages/wanted.h"
 #include "client/core/recall/recall.h"
@@ -594,11 +594,8 @@ static void read_take(struct wp_core *core, const struct incoming *in, const Wp_
 
 static void answer_take(struct wp_core *core, const struct incoming *in, const Wp__Letter *letter)
 {
-    Wp__HomeNotice statement;
-    if (wp_proof_is_strong(in->unsealed.proof) &&
-        wp_statement_read(core, in->sender, letter, written_of(letter, core->now_ms), &statement)) {
-        wp_stat_notice_take(core, wp_binary_slice(letter->answer->page->id), &statement);
-        wp_wanted_review(core);
+    if (wp_proof_is_strong(in->unsealed.proof)) {
+        wp_page_statement_take(core, in->sender, letter->answer, written_of(letter, core->now_ms));
     }
 }
 

@@ -4,7 +4,6 @@
 #include "base/json.h"
 #include "base/try.h"
 #include "client/core/status/thread_status.h"
-#include "proto/address.h"
 #include "proto/group_id.h"
 
 [[nodiscard]] static int as_page_read(struct wp_request *request, bool *ret_as_page)

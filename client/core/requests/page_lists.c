@@ -16,7 +16,6 @@
 #include "client/core/requests/reply.h"
 #include "client/core/status/home_status.h"
 #include "client/core/status/link_status.h"
-#include "client/core/status/status.h"
 #include "proto/address.h"
 
 #define PAGES_STANDARD 50U

@@ -106,9 +106,7 @@ static void reply_list(
     json_t *out = page->out;
     unread_count(page, row, reply);
     bool is_text = !is_forward(reply) && !reply->recall; /* Each forward travels as urgent. */
-    if (wp_row_is_unread(row) && reply->lane == WP__LANE__URGENT && is_text) {
-        json_object_set_new(out, "urgent_reply", json_true());
-    }
+    wp_flag_add(out, "urgent_reply", wp_row_is_unread(row) && reply->lane == WP__LANE__URGENT && is_text);
     if (is_heading(out, row->key)) {
         return; /* The row has it as its text, and must not lose an unseen one to it. */
     }
@@ -177,9 +175,7 @@ static json_t *page_read(struct wp_core *core, int64_t key, bool is_listed, json
             reply_list(core, &page, &row, message);
         }
     }
-    if (page.needs_user) {
-        json_object_set_new(page.work, "needs_me", json_true());
-    }
+    wp_flag_add(page.work, "needs_me", page.needs_user);
     json_object_set_new(page.work, "progress", wp_progress_json(core, &page.progress));
     if (is_listed) {
         json_object_set_new(page.out, "unread", json_integer(page.unread));

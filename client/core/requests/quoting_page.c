@@ -17,7 +17,6 @@
 #include "client/core/requests/reply.h"
 #include "client/core/sending/act_text.h"
 #include "client/core/state/fold.h"
-#include "client/core/status/home_status.h"
 #include "client/core/status/refusal.h"
 #include "proto/address.h"
 

@@ -20,7 +20,6 @@
 #include "client/core/status/home_status.h"
 #include "client/core/status/refusal.h"
 #include "client/core/status/role_status.h"
-#include "client/core/status/stat_status.h"
 #include "client/core/status/status.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"

@@ -49,7 +49,6 @@
 #include "client/core/sending/enclosures.h"
 #include "client/core/sending/plain.h"
 #include "client/core/state/effects.h"
-#include "client/core/state/questions.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
@@ -799,8 +798,6 @@ static int do_read(struct wp_core *core, struct wp_request *request)
         }
         row.state = WP__HOME_STATE__HOME_SEEN;
         error = wp_message_change(core, &row, message, wp_slice(NULL, 0));
-        if (!row.is_damaged && !is_skipped) {
-        }
         if (error || ++marked == WP_READ_MAX) {
             break;
         }

@@ -7,7 +7,6 @@
 #include "base/try.h"
 #include "client/core/history/messages.h"
 #include "client/core/outbox/act_queue.h"
-#include "client/core/pages/statement.h"
 #include "client/core/status/home_status.h"
 #include "client/core/status/status.h"
 #include "proto/address.h"

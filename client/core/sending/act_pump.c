@@ -222,7 +222,7 @@ static void unknown_handle(struct wp_core *core, struct attempt *attempt)
                wp_time_distance_ms(core->now_ms, link->page->received_ms) < LISTING_LAG_MS) {
         retry(core, attempt);
     } else {
-        wp_page_untrack(core, link->page_row.key, link->page);
+        link->page->is_untracked = true;
         act_refuse(core, attempt, untracked, true);
     }
 }
@@ -585,7 +585,7 @@ static void verdict_take(struct wp_core *core, struct attempt *attempt, const Wp
     } else if (reply->verdict == WP__ACT_REPLY__VERDICT__FULL) {
         full_handle(core, attempt);
     } else {
-        wp_page_untrack(core, link->page_row.key, link->page);
+        link->page->is_untracked = true;
         act_refuse(core, attempt, untracked, true);
     }
 }

@@ -53,13 +53,9 @@ void wp_correction_work_json_add(
     if (page->status && wp_page_has_home(page)) {
         part = wp_part_find(wp_home_status_get(core, page, &buffer), core->identity.user);
     }
-    if (part && part->owes_correction) {
-        json_object_set_new(work, "owes_correction", json_true());
-    }
+    wp_flag_add(work, "owes_correction", part && part->owes_correction);
     if (wp_correction_reminds(core, page)) {
         json_object_set_new(work, "alert", json_string("answer"));
     }
-    if (wp_page_corrects_in_place(core, row, page)) {
-        json_object_set_new(work, "corrects_in_place", json_true());
-    }
+    wp_flag_add(work, "corrects_in_place", wp_page_corrects_in_place(core, row, page));
 }

@@ -9,7 +9,6 @@
 #include "client/core/status/role_status.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
-#include "proto/group_id.h"
 #include "proto/page/query.h"
 
 #define COVER_WAIT_MS 120000U /* The default deadline. No notice says that the last cover is silent. */
@@ -125,17 +124,6 @@ struct wp_caption wp_home_caption(const struct wp_core *core, const struct wp_ro
     return caption;
 }
 
-static const char *name_of(struct wp_core *core, const char *address)
-{
-    if (strcmp(address, core->identity.user) == 0) {
-        return "you";
-    }
-    if (wp_group_id_of_chat(address)) {
-        return "the group";
-    }
-    return wp_display_name(core, address);
-}
-
 struct overtaken {
     const char *request, *note; /* Both are NULL if the user need not know. */
 };
@@ -161,7 +149,7 @@ static json_t *void_act_note(struct wp_core *core, const Wp__HomeMessage *page, 
     const Wp__Act *act = page->overtaken_act;
     if (act->kind == WP__ACT__KIND__FORWARD && act->side == WP__PAGE_PART__SIDE__ASKER && caption.address &&
         strcmp(caption.address, act->target) == 0) {
-        return json_sprintf("not forwarded: %s has to answer it", name_of(core, act->target));
+        return json_sprintf("not forwarded: %s has to answer it", wp_name_in_sentence(core, act->target));
     }
     return json_string(overtaken_of(page).note);
 }
@@ -178,7 +166,8 @@ static json_t *late_note(struct wp_core *core, const struct wp_work *work)
     if (!work->home.summary.unseen_by) {
         return json_sprintf("%s: call", what);
     }
-    return json_sprintf("%s %s %s: call", what, link, name_of(core, work->home.summary.unseen_by));
+    return json_sprintf(
+        "%s %s %s: call", what, link, wp_name_in_sentence(core, work->home.summary.unseen_by));
 }
 
 /* Who stays responsible for a forward, and whether the person who is awaited has gone. */
@@ -194,13 +183,14 @@ static json_t *waiting_note(struct wp_core *core, const struct wp_page_summary *
     if (summary->keeper && strcmp(summary->keeper, core->identity.user) == 0) {
         keeping = "still yours";
     } else if (summary->keeper) {
-        keeper = name_of(core, summary->keeper);
+        keeper = wp_name_in_sentence(core, summary->keeper);
     }
     if (absence && summary->keeper) {
-        return json_sprintf("%s %s; %s%s", name_of(core, summary->about), absence, keeping, keeper);
+        return json_sprintf(
+            "%s %s; %s%s", wp_name_in_sentence(core, summary->about), absence, keeping, keeper);
     }
     if (absence) {
-        return json_sprintf("%s %s", name_of(core, summary->about), absence);
+        return json_sprintf("%s %s", wp_name_in_sentence(core, summary->about), absence);
     }
     if (summary->keeper) {
         return json_sprintf("%s%s", keeping, keeper);
@@ -223,7 +213,7 @@ static json_t *note_json(
     }
     if (caption.code == WP_CODE_UNANSWERED && summary->headline == WP_HEADLINE_OVERDUE && summary->about &&
         !summary->answerer) {
-        return json_sprintf("waiting for %s", name_of(core, summary->about));
+        return json_sprintf("waiting for %s", wp_name_in_sentence(core, summary->about));
     }
     if (summary->headline == WP_HEADLINE_NOT_TAKEN_OVER && work->home.needs_call) {
         return json_string("call");
@@ -252,8 +242,8 @@ static json_t *takers_json(struct wp_core *core, const Wp__HomeMessage *page, ui
         } else if (takers >> i == 1) {
             separator = " and ";
         }
-        json_t *longer =
-            json_sprintf("%s%s%s", json_string_value(names), separator, name_of(core, status->parts[i].name));
+        json_t *longer = json_sprintf(
+            "%s%s%s", json_string_value(names), separator, wp_name_in_sentence(core, status->parts[i].name));
         json_decref(names);
         names = longer;
     }
@@ -269,7 +259,7 @@ void wp_home_status_complete(struct wp_core *core, const Wp__HomeMessage *page, 
     }
     bool is_headline = caption.code == headlines[summary->headline].code && caption.address == summary->about;
     if (is_headline && headlines[summary->headline].before && summary->about) {
-        const char *name = name_of(core, summary->about);
+        const char *name = wp_name_in_sentence(core, summary->about);
         json_object_del(out, "name"); /* It is the end of the text, or absent. */
         if (!headlines[summary->headline].after[0]) {
             json_object_set_new(out, "name", json_string(name));
@@ -288,8 +278,8 @@ void wp_home_status_complete(struct wp_core *core, const Wp__HomeMessage *page, 
         json_object_set_new(out, "name", names);
     }
     if (caption.code == WP_CODE_UNANSWERED && summary->answerer) {
-        json_object_set_new(
-            out, "text", json_sprintf("Answered by %s, not taken: call", name_of(core, summary->answerer)));
+        json_object_set_new(out, "text",
+            json_sprintf("Answered by %s, not taken: call", wp_name_in_sentence(core, summary->answerer)));
     }
     if (work->home.needs_call) {
         json_object_set_new(out, "failed", json_true());
@@ -308,31 +298,24 @@ static json_t *not_seen_json(struct wp_core *core, const struct wp_work *work)
     return out;
 }
 
-static void flag_add(json_t *out, const char *name, bool is_set)
-{
-    if (is_set) {
-        json_object_set_new(out, name, json_true());
-    }
-}
-
 void wp_home_work_json_add(
     struct wp_core *core, const Wp__HomeMessage *page, const struct wp_work *work, json_t *out)
 {
     const struct wp_page_summary *summary = &work->home.summary;
     json_object_set_new(
         out, "side", json_string(work->home.part.side == WP_SIDE_ASKER ? "asker" : "answerer"));
-    flag_add(out, "untracked", wp_page_is_untracked(page));
-    flag_add(out, "starts_urgent", summary->manner == WP_MANNER_URGENT);
-    flag_add(out, "chooses_manner", summary->chooses_manner);
-    flag_add(out, "take_optional", work->can_take && work->home.is_take_optional && !summary->is_pressed);
+    wp_flag_add(out, "untracked", wp_page_is_untracked(page));
+    wp_flag_add(out, "starts_urgent", summary->manner == WP_MANNER_URGENT);
+    wp_flag_add(out, "chooses_manner", summary->chooses_manner);
+    wp_flag_add(out, "take_optional", work->can_take && work->home.is_take_optional && !summary->is_pressed);
     if (page->overtaken_act) {
         json_object_set_new(out, "too_late", json_string(overtaken_of(page).request));
     }
-    flag_add(out, "answered", summary->headline == WP_HEADLINE_ANSWERED);
-    flag_add(out, "settled", summary->is_settled && work->is_open && !summary->owes_reply);
-    flag_add(out, "pressed", summary->is_pressed && page->lane == WP__LANE__ROUTINE);
-    flag_add(out, "can_thank", summary->can_thank);
-    flag_add(out, "handed_over", wp_part_is_pending(&work->home.part) && work->home.part.is_hand_over);
+    wp_flag_add(out, "answered", summary->headline == WP_HEADLINE_ANSWERED);
+    wp_flag_add(out, "settled", summary->is_settled && work->is_open && !summary->owes_reply);
+    wp_flag_add(out, "pressed", summary->is_pressed && page->lane == WP__LANE__ROUTINE);
+    wp_flag_add(out, "can_thank", summary->can_thank);
+    wp_flag_add(out, "handed_over", wp_part_is_pending(&work->home.part) && work->home.part.is_hand_over);
     if (work->home.part.alerts != 0 && headlines[summary->headline].returned) {
         json_object_set_new(out, "came_back", json_string(headlines[summary->headline].returned));
     }
@@ -355,7 +338,7 @@ static json_t *done_json(
     }
     json_t *out = wp_person_json(core, finisher->name);
     json_object_set_new(out, "time", json_integer((json_int_t)finisher->time_ms));
-    flag_add(out, "verified", !wp_home_claim_is_unproven(core, page, finisher->name));
+    wp_flag_add(out, "verified", !wp_home_claim_is_unproven(core, page, finisher->name));
     return out;
 }
 
@@ -397,8 +380,8 @@ void wp_page_parts_json_add(
 {
     struct wp_page_status_buffer buffer;
     const struct wp_page_status *status = wp_home_status_get(core, page, &buffer);
-    flag_add(out, "taken", work->is_own && !wp_stat_of(page)->cover_sender[0]);
-    flag_add(out, "handed_on", is_handed_on(status, &work->home.part));
+    wp_flag_add(out, "taken", work->is_own && !wp_stat_of(page)->cover_sender[0]);
+    wp_flag_add(out, "handed_on", is_handed_on(status, &work->home.part));
     json_object_set_new(out, "done", done_json(core, page, status));
     if (page->mine) {
         forwards_add(core, status, out);
@@ -410,7 +393,7 @@ void wp_page_parts_json_add(
     json_object_set_new(shown, "time", json_integer((json_int_t)work->warning.time_ms));
     if (work->warning.kind == WP_WARNING_FOLLOW_UP) {
         json_object_set_new(shown, "follow_up", json_integer(work->home.unseen.tag));
-        flag_add(shown, "opened", work->home.unseen.is_seen);
+        wp_flag_add(shown, "opened", work->home.unseen.is_seen);
     }
     json_object_set_new(out, work->warning.kind == WP_WARNING_FORWARD ? "returned" : "unopened", shown);
 }

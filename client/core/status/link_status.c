@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "client/core/people/names.h"
-#include "client/core/status/role_status.h"
 #include "client/core/status/thread_status.h"
 
 bool wp_acts_wait_for(const struct wp_core *core, int64_t key)
@@ -58,16 +57,8 @@ void wp_link_json_add(struct wp_core *core, const Wp__HomeMessage *message, json
         return;
     }
     json_t *shown = json_pack("{s:s}", "state", states[link->state]);
-    if (wp_reply_is_awaited(core, message)) {
-        json_object_set_new(shown, "awaited", json_true());
-    }
-    if (link->n_read_by > 0) {
-        json_t *people = json_array();
-        for (size_t i = 0; i < link->n_read_by; i++) {
-            json_array_append_new(people, wp_person_json(core, link->read_by[i]));
-        }
-        json_object_set_new(shown, "read_by", people);
-    }
+    wp_flag_add(shown, "awaited", wp_reply_is_awaited(core, message));
+    wp_people_json_add(core, link->read_by, link->n_read_by, "read_by", shown);
     json_object_set_new(out, "link", shown);
 }
 

@@ -6,7 +6,6 @@
 
 #include "client/core/people/names.h"
 #include "client/core/status/home_status.h"
-#include "client/core/status/role_status.h"
 #include "proto/address.h"
 
 /* Of two reports of one stage, the earlier counts. */

@@ -6,7 +6,6 @@
 #include "base/json.h"
 #include "client/core/people/names.h"
 #include "client/core/status/home_status.h"
-#include "client/core/status/role_status.h"
 #include "proto/address.h"
 
 bool wp_page_takes_texts(const struct wp_core *core, const Wp__HomeMessage *page)
@@ -99,9 +98,7 @@ void wp_refusal_json_add(struct wp_core *core, const Wp__HomeMessage *message, j
     if (message->first_sent_ms != 0) {
         json_object_set_new(out, "first_sent", json_integer((json_int_t)message->first_sent_ms));
     }
-    if (wp_page_has_home(message) && !wp_page_takes_texts(core, message)) {
-        json_object_set_new(work, "full", json_true());
-    }
+    wp_flag_add(work, "full", wp_page_has_home(message) && !wp_page_takes_texts(core, message));
     const char *next = wp_page_continues_to(core, message);
     if (next) {
         json_object_set_new(work, "continues_to", wp_peer_json(core, next));

@@ -183,9 +183,7 @@ static json_t *answer_json(struct wp_core *core, const Wp__HomeMessage *message)
     const Wp__HomeNotice *answer = stat->answer;
     json_t *out = notice_json(core, message, answer);
     json_object_set_new(out, "by", json_string(wp_stat_roles[answer->kind]));
-    if (answer->notice_only) {
-        json_object_set_new(out, "notice_only", json_true());
-    }
+    wp_flag_add(out, "notice_only", answer->notice_only);
     if (stat->acknowledged_here && answer->provisional && !stat->accepted) {
         bool refused = stat->n_ids > 0 && stat->refusals >= stat->n_ids;
         json_object_set_new(out, "unsent", json_string(refused ? "refused" : "queued"));
@@ -206,9 +204,7 @@ void wp_stat_json_add(
     struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message, json_t *out)
 {
     const Wp__HomeStat *stat = message->stat;
-    if (wp_stat_can_close(row, message)) {
-        json_object_set_new(out, "closable", json_true());
-    }
+    wp_flag_add(out, "closable", wp_stat_can_close(row, message));
     if (!stat) {
         return;
     }
@@ -234,9 +230,7 @@ void wp_stat_json_add(
     if (stat->n_covers > 0) {
         json_object_set_new(out, "told", told_json(core, stat));
     }
-    if (stat->notified) {
-        json_object_set_new(out, "notified", json_true());
-    }
+    wp_flag_add(out, "notified", stat->notified);
     bool unanswered = wp_stat_is_unanswered(message);
     if (stat->closed && (unanswered || !wp_stat_has_answer(stat, WP__HOME_NOTICE__KIND__BY_COVER))) {
         json_object_set_new(out, "closed",
@@ -253,9 +247,7 @@ void wp_stat_json_add(
     if (wp_stat_is_overdue(stat) && unanswered && !stat->closed) {
         json_t *overdue =
             json_pack("{s:o, s:b}", "told", told_json(core, stat), "dismissed", stat->dismissed);
-        if (stat->lapsed) {
-            json_object_set_new(overdue, "restored", json_true());
-        }
+        wp_flag_add(overdue, "restored", stat->lapsed);
         wp_name_add_phone(core, overdue, wp_address_of_chat(message->chat));
         json_object_set_new(out, "overdue", overdue);
     }

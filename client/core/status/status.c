@@ -17,7 +17,6 @@
 #include "client/core/status/stat_status.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
-#include "proto/group_id.h"
 
 #define SIGNATURE_WAIT_MS 15000U /* A taker's statement follows the cluster's report. */
 #define UNSEEN_MS 1800000U
@@ -168,18 +167,11 @@ static struct wp_caption status_of(const struct wp_core *core, const struct wp_r
     return wp_home_caption(core, row, message, work, delivery);
 }
 
-static void flag_add(json_t *out, const char *name, bool is_set)
-{
-    if (is_set) {
-        json_object_set_new(out, name, json_true());
-    }
-}
-
 static json_t *status_json(enum wp_status_code code, const char *name)
 {
     json_t *out = json_pack("{s:s, s:s+, s:s*}", "code", statuses[code].code, "text", statuses[code].text,
         name ? name : "", "name", name);
-    flag_add(out, "failed", code == WP_CODE_UNDELIVERED || code == WP_CODE_UNANSWERED);
+    wp_flag_add(out, "failed", code == WP_CODE_UNDELIVERED || code == WP_CODE_UNANSWERED);
     return out;
 }
 
@@ -204,10 +196,7 @@ static const char *name_of(struct wp_core *core, struct wp_caption status)
     if (!status.address) {
         return "somebody else";
     }
-    if (wp_group_id_of_chat(status.address)) {
-        return "the group";
-    }
-    return strcmp(status.address, core->identity.user) == 0 ? "you" : wp_display_name(core, status.address);
+    return wp_name_in_sentence(core, status.address);
 }
 
 /* Replaces a callee who has no number by somebody who has one. `person` may be NULL. */
@@ -321,13 +310,13 @@ static json_t *work_json(struct wp_core *core, const struct wp_row *row, const W
         work->can_forward ? "forward" : NULL, work->can_finish ? "finish" : NULL,
         work->can_hide ? "hide" : NULL, can_reopen ? "reopen" : NULL, "alert", alert, "hand_over", hand_over,
         "call", callee, "version", (json_int_t)work->version);
-    flag_add(out, "open", work->is_open);
-    flag_add(out, "finished", work->is_finished);
-    flag_add(out, "passing_on", work->is_open && work->is_forwarding);
-    flag_add(out, "unseen", is_unseen(core, row, page, work));
-    flag_add(out, "needs_me",
+    wp_flag_add(out, "open", work->is_open);
+    wp_flag_add(out, "finished", work->is_finished);
+    wp_flag_add(out, "passing_on", work->is_open && work->is_forwarding);
+    wp_flag_add(out, "unseen", is_unseen(core, row, page, work));
+    wp_flag_add(out, "needs_me",
         wp_json_true(out, "unseen") || (work->is_open && (alert || needs_user(row, page, work, status))));
-    flag_add(out, "untaken", work->is_escalating || !work->was_taken);
+    wp_flag_add(out, "untaken", work->is_escalating || !work->was_taken);
     if (forwarder && work->can_decline) {
         json_object_set_new(out, "forwarded_by", wp_person_json(core, forwarder));
         if (work->home.former_taker) {
@@ -435,8 +424,8 @@ void wp_status_json_add(
     if (is_page) {
         wp_work_get(core, row, message, &work);
         wp_page_parts_json_add(core, message, &work, out);
-        flag_add(out, "acknowledgeable", work.is_forwarded_stat);
-        flag_add(out, "declinable", work.is_forwarded_stat);
+        wp_flag_add(out, "acknowledgeable", work.is_forwarded_stat);
+        wp_flag_add(out, "declinable", work.is_forwarded_stat);
     }
     const struct wp_caption status = status_of(core, row, message, is_page ? &work : NULL, delivery, out);
     if (is_page) {
@@ -461,11 +450,11 @@ void wp_status_json_add(
     }
     if (link_note) {
         json_object_set_new(shown, "note", link_note);
-        flag_add(shown, "failed", wp_link_has_failed(message));
+        wp_flag_add(shown, "failed", wp_link_has_failed(message));
     } else if (may_have_been_seen(json_object_get(out, "recalled"))) {
         json_object_set_new(shown, "note", json_string("may have been seen"));
         /* Whoever has read a corrected page gets the new text. Only a call replaces a withdrawn one. */
-        flag_add(shown, "failed", status.code == WP_CODE_WITHDRAWN);
+        wp_flag_add(shown, "failed", status.code == WP_CODE_WITHDRAWN);
     } else if (page_note) {
         json_object_set(shown, "note", page_note);
     } else if (!json_object_get(shown, "note") &&

@@ -62,6 +62,18 @@ Wp__Reference wp_message_reference(const Wp__HomeMessage *message)
     return reference;
 }
 
+Wp__Reference wp_stat_reference(const Wp__HomeMessage *message)
+{
+    Wp__Reference page = WP__REFERENCE__INIT;
+    page.sender = message->from;
+    page.id = message->id;
+    if (message->stat && message->stat->cover_sender[0]) {
+        page.sender = message->stat->cover_sender;
+        page.id = message->stat->cover_id;
+    }
+    return page;
+}
+
 bool wp_names_have(char *const *names, size_t count, const char *name)
 {
     for (size_t i = 0; i < count; i++) {
@@ -98,11 +110,7 @@ bool wp_message_had(const Wp__HomeMessage *message, const char *person)
 
 bool wp_message_plans_for(const Wp__HomeMessage *message, const char *person)
 {
-    bool found = false;
-    for (size_t i = 0; i < message->n_planned && !found; i++) {
-        found = strcmp(message->planned[i], person) == 0;
-    }
-    return found;
+    return wp_names_have(message->planned, message->n_planned, person);
 }
 
 const Wp__Reference *wp_message_quote(const Wp__HomeMessage *message)
@@ -188,7 +196,7 @@ bool wp_message_owes_recalls(const Wp__HomeMessage *message)
     return false;
 }
 
-static void people_add(
+void wp_people_json_add(
     struct wp_core *core, char *const *names, size_t count, const char *member, json_t *out)
 {
     if (count == 0) {
@@ -228,15 +236,13 @@ void wp_thread_json_add(struct wp_core *core, const Wp__HomeMessage *message, js
         char id[WP_UUID_TEXT_SIZE];
         wp_uuid_format(thread->page->id.data, id);
         json_object_set_new(out, "page", json_pack("{s:s, s:s}", "from", thread->page->sender, "id", id));
-        people_add(core, thread->people, thread->n_people, "to", out);
-        people_add(core, thread->newcomers, thread->n_newcomers, "forwarded_to", out);
+        wp_people_json_add(core, thread->people, thread->n_people, "to", out);
+        wp_people_json_add(core, thread->newcomers, thread->n_newcomers, "forwarded_to", out);
     }
     if (message->passed_by[0]) {
         json_object_set_new(out, "passed_by", wp_person_json(core, message->passed_by));
     }
-    if (wp_copy_is_unproven(message) && wp_copy_is_announced(message)) {
-        json_object_set_new(out, "announced", json_true());
-    }
+    wp_flag_add(out, "announced", wp_copy_is_unproven(message) && wp_copy_is_announced(message));
     if (wp_copy_is_unproven(message) && message->contradicted_by[0]) {
         json_object_set_new(out, "contradicted_by", wp_person_json(core, message->contradicted_by));
     }

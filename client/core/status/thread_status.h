@@ -5,6 +5,14 @@
 
 #include "client/core/state/core.h"
 
+/* A flag of a message's JSON is either true or absent. */
+static inline void wp_flag_add(json_t *out, const char *name, bool is_set)
+{
+    if (is_set) {
+        json_object_set_new(out, name, json_true());
+    }
+}
+
 /* Whether it went to a list of people, each in a copy of their own. */
 static inline bool wp_message_is_listed(const Wp__HomeMessage *message)
 {
@@ -42,6 +50,8 @@ struct wp_address wp_message_address(const Wp__HomeMessage *message);
 void wp_resend_address(const Wp__HomeMessage *message, const char *person, Wp__Letter *letter);
 /* How other devices know the message. It borrows from it. */
 Wp__Reference wp_message_reference(const Wp__HomeMessage *message);
+/* The STAT that a message is, or that it is the cluster's notice about. It borrows from the message. */
+Wp__Reference wp_stat_reference(const Wp__HomeMessage *message);
 bool wp_names_have(char *const *names, size_t count, const char *name);
 /* Appends a name, which is borrowed, unless the list has it. Returns whether it did. */
 bool wp_names_add(struct wp_core *core, char ***names, size_t *count, const char *name);
@@ -72,6 +82,9 @@ bool wp_forward_is_void(const Wp__HomeMessage *reply, const char *person);
 /* Whether some of those copies are still to be taken back. */
 bool wp_message_owes_recalls(const Wp__HomeMessage *message);
 
+/* Adds a list of {"person", "name"}, unless it would be empty. */
+void wp_people_json_add(
+    struct wp_core *core, char *const *names, size_t count, const char *member, json_t *out);
 /* Adds `page`, `to`, `forwarded_to`, `passed_by` and `passed_to`, as far as they apply. */
 void wp_thread_json_add(struct wp_core *core, const Wp__HomeMessage *message, json_t *out);
 /* The start of a text, cut at a character's boundary. */
