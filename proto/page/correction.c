@@ -46,6 +46,18 @@ const struct wp_page_part *wp_correction_awaited(const struct wp_page_status *st
     return awaited;
 }
 
+/* Whether a colleague's Take of an unfinished STAT has relieved the person, who may be running all the same.
+ */
+static bool may_be_running(const struct wp_page_status *status, const struct wp_page_part *part)
+{
+    if (status->lane != WP__LANE__STAT || part->state != WP_PART_RELIEVED || part->has_taken ||
+        part->has_gone || part->side != WP_SIDE_ANSWERER ||
+        !wp_part_first(status, WP_SIDE_ANSWERER, WP_PART_TAKEN)) {
+        return false;
+    }
+    return part == wp_part_of_team(status) || (part->has_opened && !wp_part_has_written(status, part, false));
+}
+
 enum wp_correction_ring wp_correction_ring_get(const struct wp_page_status *status, const char *person)
 {
     const struct wp_page_part *part = wp_part_of(status, person);
@@ -68,6 +80,9 @@ enum wp_correction_ring wp_correction_ring_get(const struct wp_page_status *stat
     }
     if (wp_part_has_written(status, part, true)) {
         return WP_CORRECTION_IF_ON_DUTY;
+    }
+    if (may_be_running(status, part)) {
+        return WP_CORRECTION_IF_SHOWN;
     }
     return WP_CORRECTION_SILENT;
 }

@@ -242,6 +242,12 @@ const char *wp_page_status_newcomer(const struct wp_page_status *status, const s
 uint32_t wp_act_deadline_s(
     const struct wp_page_status *status, const struct wp_page_act *act, uint32_t stat_s, uint32_t urgent_s)
 {
+    /* A STAT's taker may be running to the wrong ward, and a recall may leave the STAT without any. */
+    bool concerns_taker = act->manner == WP_MANNER_CORRECTION || (act->kind == WP_ACT_RECALL && act->target);
+    if (concerns_taker && status->lane == WP__LANE__STAT && stat_s > 0 &&
+        wp_part_first(status, WP_SIDE_ANSWERER, WP_PART_TAKEN)) {
+        return stat_s;
+    }
     if (act->kind != WP_ACT_FORWARD) {
         return urgent_s;
     }

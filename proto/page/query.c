@@ -49,7 +49,8 @@ bool wp_part_has_written(const struct wp_page_status *status, const struct wp_pa
 {
     for (uint32_t i = 0; i < status->text_count; i++) {
         const struct wp_page_text *text = &status->texts[i];
-        if (!text->is_recalled && (text->is_answer || !an_answer) && strcmp(text->writer, part->name) == 0) {
+        if (!text->is_recalled && (text->is_answer || text->lost_race || !an_answer) &&
+            strcmp(text->writer, part->name) == 0) {
             return true;
         }
     }
@@ -419,8 +420,11 @@ bool wp_page_status_is_settled(const struct wp_page_status *status)
 
 bool wp_page_status_lacks_taker(const struct wp_page_status *status)
 {
-    if (status->was_taken || status->was_ended) {
+    if (status->was_ended) {
         return false;
+    }
+    if (status->was_taken) { /* Only a recall sets a deadline after the Take. */
+        return wp_page_has_level_7(status) && status->due_ms != 0;
     }
     if (status->climbs || status->lane == WP__LANE__STAT) {
         return true;

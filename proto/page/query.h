@@ -80,7 +80,8 @@ const struct wp_page_part *wp_part_first(
     const struct wp_page_status *status, enum wp_side side, enum wp_part_state state);
 /* The part that a full page gives up for somebody who acts, or NULL. */
 struct wp_page_part *wp_part_spare(const struct wp_page_status *status);
-/* Whether the person has written a text that is not recalled: any, or only an answer. */
+/* Whether the person has written a text that is not recalled: any, or only one that was meant as an answer.
+ */
 bool wp_part_has_written(
     const struct wp_page_status *status, const struct wp_page_part *part, bool an_answer);
 /* Whether the person is asked only as one of a team that is still asked. */

@@ -53,6 +53,7 @@
  * - A text that has crossed another one (judge.c) does not answer that text.
  * - An asker's Urgent text keeps its deadline until an answer or a Take follows. The recall of an opened
  *   answer has to be seen like an Urgent text.
+ * - An urgent page or STAT is due again if the recall of a forward takes it from its only taker.
  * - The last member's Hide is a Can't, and a group's page is a team's page.
  *
  * invariants.c states what holds after every act. */
@@ -584,6 +585,9 @@ static void part_take(const struct change *change)
     taker->has_taken = true;
     if (taker->side == WP_SIDE_ANSWERER) {
         status->was_taken = true;
+        if (wp_page_has_level_7(status)) {
+            status->due_ms = 0;
+        }
         questions_answer(change);
         page_resume(status);
     }
@@ -823,6 +827,17 @@ static void overdue_apply(const struct change *change)
     change->status->is_overdue = true;
 }
 
+/* The reader's Take has ended the search for a taker. If the recall leaves none, the page is due again. */
+static void take_undo(const struct change *change)
+{
+    struct wp_page_status *status = change->status;
+    if (wp_page_has_level_7(status) && status->lane != WP__LANE__ROUTINE && change->act->deadline_s > 0 &&
+        !wp_part_first(status, WP_SIDE_ANSWERER, WP_PART_TAKEN)) {
+        status->due_ms = change->act->time_ms + change->act->deadline_s * UINT64_C(1000);
+        status->is_overdue = false;
+    }
+}
+
 /* Whoever the forward's reader had relieved has the page again, and the reader has what they had before. What
  * the reader has finished stays finished, and what a third person has taken over stays with that person. */
 static void forward_undo(const struct change *change, struct wp_page_part *reader)
@@ -845,7 +860,11 @@ static void forward_undo(const struct change *change, struct wp_page_part *reade
             state_set(change, part, WP_PART_ASKED);
         }
     }
+    bool was_taker = reader->side == WP_SIDE_ANSWERER && reader->state == WP_PART_TAKEN;
     state_set(change, reader, reader->prior_state);
+    if (was_taker) {
+        take_undo(change);
+    }
     if (!wp_part_is_open(reader)) {
         reader->ended_at = status->number;
     }

@@ -443,7 +443,7 @@ uint64_t wp_page_decision_due_ms(const struct wp_page *page)
 static bool was_warned(const struct wp_page *page, const char *person)
 {
     bool has_warning = wp_page_has(page, WP_STEP_UNOPENED) || wp_page_has(page, WP_STEP_DELAYED);
-    return strcmp(person, page->head.sender) == 0 &&
+    return strcmp(person, page->head.sender) == 0 && !page->status.was_taken &&
            (wp_page_is_stat(page) || (has_warning && !wp_page_is_attended(page)));
 }
 

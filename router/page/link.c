@@ -215,7 +215,9 @@ static const char *note_reader(const struct wp_page *page, uint32_t number)
         .forwarder = link->writer, .forward_end.reason = WP_FORWARD_UNDONE};
     struct wp_step recalled = {WP_STEP_LINK_RECALLED, .name = link->writer, .link.tag = link->tag};
     if (run->page->head.rules->keeps_status) {
-        recalled.recall_s = run->world->urgent_deadline_s;
+        const struct wp_page_act act = {WP_ACT_RECALL, .target = undone.name};
+        recalled.recall_s = wp_act_deadline_s(
+            &run->page->status, &act, run->world->deadline_s, run->world->urgent_deadline_s);
     }
     WP_TRY(wp_page_record(run, recalled));
     if (!undone.name) {

@@ -16,13 +16,14 @@
 #include "client/core/history/replies.h"
 #include "client/core/status/thread_status.h"
 #include "proto/page/codec.h"
+#include "proto/page/correction.h"
 #include "proto/page/query.h"
 
 /* What the page's status says about this user. The page may be freed afterwards. */
 struct relief {
     bool is_relieved;
     bool has_followed_role;
-    bool has_answered;
+    bool hears_correction;
     uint32_t earlier_count;
     uint32_t earlier[WP_PAGE_TEXTS_MAX]; /* The tags of the texts from before. */
 };
@@ -57,7 +58,7 @@ static struct relief relief_get(struct wp_core *core, const Wp__HomeMessage *pag
         }
     }
     relief.is_relieved = true;
-    relief.has_answered = wp_part_has_written(status, own, true);
+    relief.hears_correction = wp_correction_ring_get(status, core->identity.user) != WP_CORRECTION_SILENT;
     relief.has_followed_role = own->is_holder && own->relieved_by == 0 && has_later_holder(status, own);
     return relief;
 }
@@ -67,7 +68,7 @@ static bool covers(const struct wp_core *core, const struct relief *relief, cons
     if (!relief->is_relieved || !reply->linked || wp_message_introduces(reply, core->identity.user)) {
         return false;
     }
-    if (relief->has_answered && wp_message_is_correction(reply)) {
+    if (relief->hears_correction && wp_message_is_correction(reply)) {
         return false;
     }
     for (uint32_t i = 0; i < relief->earlier_count && !relief->has_followed_role; i++) {
