@@ -167,15 +167,14 @@ def test_a_team_is_asked_corrected_and_answers_in_one_step(playground: Playgroun
         assert "work" not in arrived(ben, "#pharmacy", "the lift is broken")
         nurse.keys("dose missing, bed 4", "Enter")
         nurse.shows("Ctrl-R correct")
-        wrong = arrived(ben, "#pharmacy", "dose missing, bed 4")["id"]
+        name = arrived(ben, "#pharmacy", "dose missing, bed 4")["id"]
         nurse.keys("C-r", "BSpace", "7")
         nurse.shows("correction> dose missing, bed 7")
         nurse.keys("Enter")
         nurse.shows("┃ dose missing, bed 7")
-        name = arrived(ben, "#pharmacy", "dose missing, bed 7")["id"]
-        work(ben, wrong, "finished")
+        wait_until(lambda: ben.ask("page", id=name)["page"]["text"] == "dose missing, bed 7", 30, "the correction")
         with window(ben, "") as pharmacist:
-            pharmacist.shows("Needs me\n   1 dose missing, bed 7")
+            pharmacist.shows("Needs me\n   2 dose missing, bed 7")
             pharmacist.keys("Enter")
             pharmacist.shows("Ctrl-G take")
             pharmacist.keys("sent up", "Enter")
