@@ -49,15 +49,15 @@ def test_a_page_is_passed_on_answered_forwarded_and_done(playground: Playground,
         screen.keys("Sorry, I cannot come", "Enter")
         screen.shows("Ctrl-G send and take it  Ctrl-Y send without taking")
         screen.keys("C-y", "C-r")
-        screen.shows("Waiting for somebody else")
+        screen.shows("Waiting for cem")
     arrived(ann, "%cardio", "Sorry, I cannot come")
     arrived(cem, "@ann", "bed 4 is bleeding")
     assert "[Taken by you]" in cover("ack", page).stdout
     assert "this goes to ann" in cover("send", "--reply-to", page, "How much?").stderr
     question = arrived(ann, "%cardio", "How much?")["id"]
     assert question in nurse("history", "%cardio", "--ids").stdout
-    assert "this goes to cem, ben\n" in nurse("send", "--reply-to", question, "A lot").stderr
-    assert "ann to cem, ben: A lot" in prints(cem, "┌ you: How much?\n", "history", "ann")
+    assert "this goes to cem\n" in nurse("send", "--reply-to", question, "A lot").stderr
+    assert "ann to cem: A lot" in prints(cem, "┌ you: How much?\n", "history", "ann")
     arrived(ben, "@ann", "A lot")
 
     assert "not a reply to a page" in cover("send", "ann", "on my way").stderr
@@ -72,8 +72,10 @@ def test_a_page_is_passed_on_answered_forwarded_and_done(playground: Playground,
         screen.shows("A lot")
         screen.keys("C-q")
         screen.keys("Thanks")
-        screen.shows("to cem, ben urgent> Thanks")
+        screen.shows("> Thanks")
         screen.keys("Enter")
+        screen.shows("Ctrl-Y send  Tab send urgently")
+        screen.keys("C-y")
         assert arrived(cem, "@ann", "Thanks")["quote"]["text"] == "A lot"
 
     assert "nobody holds %renal" in cover("forward", page, "%renal", check=65).stderr
@@ -90,6 +92,8 @@ def test_a_page_is_passed_on_answered_forwarded_and_done(playground: Playground,
         screen.shows("┃  STAT  bed 4 is bleeding")
         screen.keys("C-g")
         screen.shows("Taken by you")
+    assert "read what is new" in successor("done", page, check=65).stderr
+    successor("inbox")
     assert "[Done]" in successor("done", page).stdout
     assert "no pages" in successor("done").stderr
     prints(ann, "dee finished", "status", page)
