@@ -52,6 +52,9 @@ static void urgent_observe(struct world *world)
     } else {
         deliveries_observe(world);
     }
+    if (scenario->head.rules->keeps_status && world->history.rounds == 1) {
+        world->history.steady &= world->members; /* Leaving the covering team ends one's turn. */
+    }
     world->history.steady &= having(world->queued, useful()) | having(world->stored, useful());
 }
 

@@ -356,7 +356,8 @@ void sim_five_rules_judge(const struct sim_views *views, bool deadlines_passed)
         }
         if (deadlines_passed && page->has_level_7 && is_page) {
             sim_count(&tracked);
-            if (sim_work_is(page_of(views, i), "untracked")) {
+            if (sim_work_is(page_of(views, i), "untracked") &&
+                !sim_status_is(page_of(views, i), "undelivered")) {
                 sim_verdict_breach(&tracked, page, "%s no longer tracks it", views->of[i].phone->name);
             }
         }
