@@ -22,6 +22,9 @@ static void opening_observe(struct world *world)
 {
     struct history *history = &world->history;
     history->holders |= BIT(world->holder) & ~BIT(NOBODY);
+    if (scenario->head.rules->keeps_status) { /* Leaving the covering team ends one's turn. */
+        history->sure_covers &= world->members | ~(BIT(CAL) | BIT(DEE));
+    }
     /* Devices report no opening of a cover's mere notice, so the delivery counts. */
     unsigned notified = having(world->stored, HAS_REROUTE) & ~having(world->stored, HAS_ANY_TEXT);
     history->may_be_opened |= (history->opened & turn_possible(world)) || notified;

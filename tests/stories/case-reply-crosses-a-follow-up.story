@@ -19,9 +19,9 @@ ana has a signal again
 ana looks
   | tom's phone rings: "Urgent message"
   | ana: [sats] urgent to %medicine: "Bed 6: sats 88" | Waiting for Tom (Not seen yet) | 1 unread
-  | ana:   urgent from you: "Now 84" | Sent
+  | ana:   urgent from you: "Now 84" | Written before you saw: Gave 40 mg furosemide | Sent
 tom opens sats
   | tom: [sats] urgent from ana for %medicine: "Bed 6: sats 88" | Waiting for you (Not seen yet)
   | tom:   urgent from marta: "Gave 40 mg furosemide"
-  | tom:   urgent from ana: "Now 84"
+  | tom:   urgent from ana: "Now 84" | Written before Ana saw: Gave 40 mg furosemide
   | tom:   buttons: take cant forward finish

@@ -11,7 +11,7 @@ marta opens sats
   | marta: [sats] urgent from ana: "Bed 6: sats 88" | Waiting for you
   | marta:   urgent from ana: "I meant bed 16"
   | marta:   buttons: take cant forward finish
-  | ana's phone rings: "Urgent message not answered"
+  | ana's phone rings: "Urgent message not answered", 2 times
   | marta's phone rings: "Urgent message", 3 times
   | tom's phone rings: "Urgent message"
 03:11 tom opens sats

@@ -14,6 +14,7 @@ marta opens fluids
   | marta: [fluids] from ana for %medicine: "Bed 9 needs a fluid order" | Waiting for you
   | marta:   urgent from ana: "Please look at this page."
   | marta:   buttons: take cant forward finish
+marta takes fluids
 ana looks
-  | ana: [fluids] to %medicine: "Bed 9 needs a fluid order" | Waiting for Marta
+  | ana: [fluids] to %medicine: "Bed 9 needs a fluid order" | Taken by Marta
   | ana:   urgent from you: "Please look at this page." | Read

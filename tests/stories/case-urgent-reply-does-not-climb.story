@@ -1,4 +1,4 @@
-# Opening an Urgent reply ends its deadline, and the page does not climb. A patient who gets worse needs a new urgent page.
+# An Urgent reply that is only opened warns its writer, but the page does not climb to the cover.
 staff ana marta tom
 cover of marta is tom
 
@@ -13,5 +13,6 @@ cover of marta is tom
   | marta:   from you: "Check it again" | Read
   | marta:   urgent from ana: "BP now 70/40"
   | marta:   buttons: take cant forward finish
+  | ana's phone rings: "Urgent message not answered"
 02:20 ana, tom triage
-  | ana: waiting: [first] | Waiting for Marta
+  | ana: needs me: [first] | Waiting for Marta (No answer from Marta: call) | banner: call | red
