@@ -13,10 +13,11 @@ marta takes page
 10:01:25 ana, marta look
   | ana: [page] STAT to %medicine: "Ward 14: arrest" | was "Ward 4: arrest" | Marta has not seen the correction
   | marta: [page] STAT from ana for %medicine: "Ward 14: arrest" | was "Ward 4: arrest" | Taken by you | 1 unread | banner: answer
+  | ana's phone rings: "Urgent message not answered"
   | marta's phone rings: "STAT message", 3 times
   | the telephone of marta rings
 10:02:55 ana looks
-  | ana: [page] STAT to %medicine: "Ward 14: arrest" | was "Ward 4: arrest" | Marta has not seen the correction
+  | ana: [page] STAT to %medicine: "Ward 14: arrest" | was "Ward 4: arrest" | Marta has not seen the correction (Not seen by Marta: call) | banner: call
 marta opens page
   | marta: [page] STAT from ana for %medicine: "Ward 14: arrest" | was "Ward 4: arrest" | Taken by you
   | marta:   urgent from ana, correcting: "Ward 14: arrest"

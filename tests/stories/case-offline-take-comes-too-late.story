@@ -1,4 +1,4 @@
-# Marta takes the page without a signal, and Ana asks Ben instead. The late Take does not open the page again.
+# Marta takes the page without a signal, and Ana asks Ben instead. The late Take does not open the page again. Marta is shown that it came too late.
 staff ana marta ben
 
 09:00 ana pages marta urgent "Bed 9: fall" as fall
@@ -15,4 +15,4 @@ ben finishes fall
 09:02 marta has a signal again
 ana, marta look
   | ana: nothing is waiting
-  | marta: nothing is waiting
+  | marta: [fall] urgent from ana: "Bed 9: fall" | Done
