@@ -118,7 +118,7 @@ static void new_text_describe(const struct wp_chat *chat, char text[WP_LINE_SIZE
             "This%s replaces the page's text. Its answers stay under the old text.", photo);
     } else {
         wp_show_append(text, WP_LINE_SIZE,
-            "This recalls the page and all that you wrote on it, and sends a new page%s.", photo);
+            "This recalls the page, and sends a new page%s without its replies.", photo);
     }
 }
 

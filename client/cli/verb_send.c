@@ -498,7 +498,7 @@ int wp_send_run(const struct wp_command *command, struct wp_talk *talk, const ch
             people_duty_print(talk, chat, message);
         }
         if (json_object_get(answer, "recalled")) {
-            fprintf(stderr, "! the page could not be corrected in place, so it and your replies were recalled; this is a new page\n");
+            fprintf(stderr, "! the page could not be corrected in place, so it was recalled; this is a new page\n");
         } else {
             open_pages_print(talk, message);
         }

@@ -142,10 +142,9 @@ def test_a_correction_is_a_new_page_until_the_rise(day, lane):
     ana, ben, _ = day.homes
     send_taken_page(ana, ben, "bed 4", lane)
     write(ben, "bed 4", "give 40 mg")
-    follow_up = write(ana, "bed 4", "allergic to penicillin")["message"]["id"]
+    write(ana, "bed 4", "allergic to penicillin")
     await_on_page("bed 4", "give 40 mg", ana)
     await_on_page("bed 4", "allergic to penicillin", ben)
-    is_recalled = ana.version is CURRENT  # Its Correct is a recall of the page, with all that Ana wrote on it.
     ana.ask("correct", key=ana.await_text("bed 4")["key"], text="bed 14")
     assert "page_key" not in ben.await_text("bed 14")
     wait_until(lambda: any(row["work"].get("alert") == "changed" for row in ben.ask("overview")["pages"]), 60,
@@ -155,10 +154,7 @@ def test_a_correction_is_a_new_page_until_the_rise(day, lane):
 
     for home in ana, ben:
         home.await_text("give 40 mg")
-    if is_recalled:
-        assert "recalled" in ana.ask("message", id=follow_up)["message"]
-    else:
-        assert ben.await_text("allergic to penicillin")["state"] == "new"
+    assert ben.await_text("allergic to penicillin")["state"] == "new"
     assert page_of(ana, "bed 14")["status"]["code"] not in SETTLED
     ben.ask("take", key=ben.read("bed 14"))
     ana.await_status("bed 14", "Taken by ben")

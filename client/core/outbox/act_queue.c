@@ -301,3 +301,14 @@ bool wp_act_text_is_unsent(struct wp_core *core, int64_t key, const Wp__HomeMess
     const Wp__HomeAct *queued = wp_page_act_of(page, key);
     return queued && !queued->has_letters && !queued->was_offered;
 }
+
+void wp_refused_text_end(struct wp_core *core, Wp__HomeMessage *text)
+{
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    if (text->can_continue && wp_message_get(core, text->page_key, &row, &page) == WP_OK) {
+        page->refused_texts -= page->refused_texts > 0;
+        wp_message_change_quietly(core, &row, page);
+    }
+    text->can_continue = false;
+}

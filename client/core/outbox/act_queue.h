@@ -40,5 +40,7 @@ void wp_act_text_seen(struct wp_core *core, Wp__HomeMessage *page, uint32_t tag)
 void wp_act_opening_queue(struct wp_core *core, const Wp__HomeMessage *reply);
 /* Whether the reply `key` waits in an act, and nothing of it has left this device. */
 bool wp_act_text_is_unsent(struct wp_core *core, int64_t key, const Wp__HomeMessage *reply);
+/* The user has sent a refused reply as a new page, or has withdrawn it. The caller saves `text`. */
+void wp_refused_text_end(struct wp_core *core, Wp__HomeMessage *text);
 
 #endif

@@ -28,7 +28,6 @@
 #include "client/core/pages/passed.h"
 #include "client/core/pages/stat.h"
 #include "client/core/recall/recall_outcome.h"
-#include "client/core/sending/act_text.h"
 #include "client/core/state/effects.h"
 #include "client/core/status/home_status.h"
 #include "client/core/status/recall_status.h"
@@ -597,7 +596,9 @@ int wp_recall_request(struct wp_core *core, struct wp_request *request)
         WP_TRY(recall_check(core, request, message));
         WP_TRY(recall_begin(core, request, &row, message));
     }
-    WP_TRY(replies_recall(core, request, row.key, message, is_new));
+    if (!wp_json_is(request->in, "do", "correct")) { /* A correction leaves the follow-ups standing. */
+        WP_TRY(replies_recall(core, request, row.key, message, is_new));
+    }
     wp_recall_turn(core);
     WP_TRY(wp_message_get(core, row.key, &row, &message));
     json_object_set_new(request->out, "message", wp_message_json(core, &row, message));

@@ -15,6 +15,7 @@
 #include "client/core/history/replies.h"
 #include "client/core/people/names.h"
 #include "client/core/requests/reply.h"
+#include "client/core/outbox/act_queue.h"
 #include "client/core/sending/act_text.h"
 #include "client/core/state/fold.h"
 #include "client/core/status/refusal.h"

@@ -359,7 +359,7 @@ static int do_correct(struct wp_core *core, struct wp_request *request)
     struct wp_row row;
     Wp__HomeMessage *page;
     WP_TRY(wp_named_page_get(core, request, NULL, &row, &page));
-    struct wp_request recall = {.in = json_pack("{s:s, s:I}", "do", "recall", "key", (json_int_t)row.key), .out = json_object()};
+    struct wp_request recall = {.in = json_pack("{s:s, s:I}", "do", "correct", "key", (json_int_t)row.key), .out = json_object()};
     int error = wp_core_fail(core, do_recall(core, &recall));
     json_object_set(request->out, "recalled", json_object_get(recall.out, "message"));
     json_decref(recall.in);

@@ -163,17 +163,6 @@ void wp_act_text_refuse(struct wp_core *core, Wp__HomeMessage *page, int64_t key
     wp_message_change(core, &row, message, wp_slice(NULL, 0));
 }
 
-void wp_refused_text_end(struct wp_core *core, Wp__HomeMessage *text)
-{
-    struct wp_row row;
-    Wp__HomeMessage *page;
-    if (text->can_continue && wp_message_get(core, text->page_key, &row, &page) == WP_OK) {
-        page->refused_texts -= page->refused_texts > 0;
-        wp_message_change_quietly(core, &row, page);
-    }
-    text->can_continue = false;
-}
-
 void wp_link_read_note(struct wp_core *core, struct wp_slice id, const char *person)
 {
     struct wp_row row;

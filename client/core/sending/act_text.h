@@ -14,8 +14,6 @@ void wp_act_text_accept(struct wp_core *core, const Wp__HomeAct *queued, const W
 /* Nobody will get the reply `key`. With `page`, which the caller saves, the user is asked to send it as a new
  * page. */
 void wp_act_text_refuse(struct wp_core *core, Wp__HomeMessage *page, int64_t key, const char *reason);
-/* The user has sent such a reply as a new page, or has withdrawn it. The caller saves `text`. */
-void wp_refused_text_end(struct wp_core *core, Wp__HomeMessage *text);
 /* `person` has read this user's message `id`. That counts if they can have it from the page's home. */
 void wp_link_read_note(struct wp_core *core, struct wp_slice id, const char *person);
 

@@ -9,7 +9,6 @@
  * 5. From feature level 4, the deliveries of one team message in an entry travel as one receipt that lists
  * the members. A delivery may thereby overtake that of another message, but never any other end. */
 #include "router/state/machine_inner.h"
-#include "router/state/push/push.h"
 
 #include <stdlib.h>
 

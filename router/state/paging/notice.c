@@ -20,7 +20,6 @@
 #include "router/state/mailbox/history_replay.h"
 #include "router/state/mailbox/reroute.h"
 #include "router/state/paging/paging.h"
-#include "router/state/push/push.h"
 #include "router/state/traces/held.h"
 
 #define PROPERTIES_MAX 8U

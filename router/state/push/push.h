@@ -33,9 +33,6 @@ uint32_t wp_machine_wakeable(
 
 /* The bit of a Wp__PushSubject in a set of them. */
 #define WP_SUBJECT(name) (1U << WP__PUSH_SUBJECT__PUSH_##name)
-/* Subjects of rows that no gateway is given, from feature level 7. The delivery of a correction is reported
- * even if it is quiet, and with the second subject, its wake-up is a STAT's. */
-enum { WP_ROW_SUBJECT_CORRECTION = 29, WP_ROW_SUBJECT_STAT };
 #define WP_SUBJECTS_OF_SHIFT (WP_SUBJECT(ROLE) | WP_SUBJECT(HAND_OVER))
 
 struct wp_push_backlog {

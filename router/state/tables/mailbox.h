@@ -15,6 +15,10 @@
 
 #define WP_ROW_SEALING_MAX 7u /* what wp_row.sealing holds */
 
+/* Subjects of rows that no gateway is given, from feature level 7. The delivery of a correction is reported
+ * even if it is quiet, and with the second subject, its wake-up is a STAT's. */
+enum { WP_ROW_SUBJECT_CORRECTION = 29, WP_ROW_SUBJECT_STAT };
+
 struct wp_row {
     uint64_t sequence;
     uint64_t expires_ms;

@@ -151,10 +151,12 @@ TEST(a_page_of_level_6_is_recalled_and_sent_anew)
     rig_write(ann, "bob", "urgent", "bed four");
     act(bob, "take", "four");
     assert_null(at(page_of(ann), "work.corrects_in_place"));
+    type(ann, "four", "allergic to penicillin");
     const json_t *reply = ask(ann, correction(ann, "four", "bed nine"));
     HAS(reply, "recalled.status.code", "withdrawn");
     HAS(reply, "message.lane", "urgent");
     assert_null(found(bob, "four"));
+    HAS(found(bob, "penicillin"), "state", "new");
     HAS(found(bob, "nine"), "status.text", "Waiting for you");
 }
 

@@ -39,7 +39,7 @@ export function Correct({ page, show, onClose }: { page: Page; show: Show; onClo
         <p class="hint">
           {page.work.corrects_in_place
             ? "This replaces the text on the same page. Earlier replies stay with the old text. Whoever has taken or answered the page is rung."
-            : "This page cannot be changed. It is recalled with all that you wrote on it, and your text is sent as a new page."}
+            : "This page cannot be changed. It is recalled, and your text is sent as a new page, without the replies."}
           {page.photo && " The photo is kept."}
         </p>
         <Problem text={action.problem} />
