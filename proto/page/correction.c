@@ -34,18 +34,6 @@ const struct wp_page_text *wp_correction_newest(const struct wp_page_status *sta
     return &status->texts[index];
 }
 
-const struct wp_page_part *wp_correction_awaited(const struct wp_page_status *status)
-{
-    const struct wp_page_part *awaited = NULL;
-    for (uint32_t i = 0; i < status->part_count; i++) {
-        const struct wp_page_part *part = &status->parts[i];
-        if (part->owes_correction && (!awaited || (awaited->is_desk && !part->is_desk))) {
-            awaited = part;
-        }
-    }
-    return awaited;
-}
-
 /* Whether a colleague's Take of an unfinished STAT has relieved the person, who may be running all the same.
  */
 static bool may_be_running(const struct wp_page_status *status, const struct wp_page_part *part)

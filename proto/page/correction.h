@@ -16,8 +16,6 @@ enum wp_correction_ring {
 
 /* The text that is the page's heading, or NULL if the page has not been corrected. */
 const struct wp_page_text *wp_correction_newest(const struct wp_page_status *status);
-/* Somebody who has yet to open the newest correction, or NULL. A doctor comes before the desk. */
-const struct wp_page_part *wp_correction_awaited(const struct wp_page_status *status);
 /* How the newest correction sounds for a person who has the page. */
 enum wp_correction_ring wp_correction_ring_get(const struct wp_page_status *status, const char *person);
 

@@ -5,7 +5,6 @@
 
 #include "base/bug.h"
 #include "proto/address.h"
-#include "proto/page/correction.h"
 
 struct wp_page_part *wp_part_find(const struct wp_page_status *status, const char *name)
 {
@@ -217,6 +216,18 @@ static bool is_opened_by_present_asker(const struct wp_page_status *status, uint
         }
     }
     return false;
+}
+
+const struct wp_page_part *wp_correction_awaited(const struct wp_page_status *status)
+{
+    const struct wp_page_part *awaited = NULL;
+    for (uint32_t i = 0; i < status->part_count; i++) {
+        const struct wp_page_part *part = &status->parts[i];
+        if (part->owes_correction && (!awaited || (awaited->is_desk && !part->is_desk))) {
+            awaited = part;
+        }
+    }
+    return awaited;
 }
 
 bool wp_text_is_opened(const struct wp_page_status *status, uint32_t index)

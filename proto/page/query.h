@@ -102,6 +102,8 @@ const struct wp_page_text *wp_text_unseen(const struct wp_page_status *status, e
 const struct wp_page_text *wp_text_last(const struct wp_page_status *status);
 /* Somebody who has yet to open or answer a pending text; NULL if nobody is left. */
 const struct wp_page_part *wp_text_awaited(const struct wp_page_status *status, uint32_t index);
+/* Somebody who has yet to open the newest correction, or NULL. A doctor comes before the desk. */
+const struct wp_page_part *wp_correction_awaited(const struct wp_page_status *status);
 /* Whether the text counts as seen by what the parts have opened. */
 bool wp_text_is_opened(const struct wp_page_status *status, uint32_t index);
 /* The oldest unseen text that keeps the page on this part's list, or NULL. */
