@@ -15,4 +15,4 @@ ben finishes fall
 09:02 marta has a signal again
 ana, marta look
   | ana: nothing is waiting
-  | marta: [fall] urgent from ana: "Bed 9: fall" | Done
+  | marta: [fall] urgent from ana: "Bed 9: fall" | Done (your Take came too late)

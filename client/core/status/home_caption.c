@@ -208,7 +208,7 @@ static json_t *note_json(
     if (work->home.part.alerts & WP_PAGE_ALERT_UNSEEN) {
         return late_note(core, work);
     }
-    if (page->overtaken_act && !work->is_finished) {
+    if (page->overtaken_act && (!work->is_finished || page->awaits_look)) {
         return void_act_note(core, page, caption);
     }
     if (caption.code == WP_CODE_UNANSWERED && summary->headline == WP_HEADLINE_OVERDUE && summary->about &&

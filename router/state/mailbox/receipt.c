@@ -6,8 +6,8 @@
  * this shard at once, to every other shard as one item of the outbox.
  * 3. A receipt has no record of its own: its index row says everything.
  * 4. No device shows a quiet message as sent. From feature level 3, its sender hears only that it failed.
- * 5. From feature level 4, the deliveries of one team message in an entry travel as one receipt that lists
- * the members. A delivery may thereby overtake that of another message, but never any other end. */
+ * 5. From feature level 4, the deliveries of one team message in an entry travel as one receipt that lists the
+ * members. A delivery may thereby overtake that of another message, but never any other end. */
 #include "router/state/machine_inner.h"
 
 #include <stdlib.h>
@@ -16,9 +16,9 @@
 #include "base/try.h"
 #include "proto/wire.h"
 #include "router/state/directory/history.h"
-#include "router/state/directory/users.h"
 #include "router/state/intake/intake.h"
 #include "router/state/store/outbox.h"
+#include "router/state/directory/users.h"
 #include "router/state/traces/traces.h"
 
 #define ITEM_RECEIPTS_MAX 1024u /* a larger entry makes several items, so that each fits into a frame */
@@ -108,8 +108,7 @@ static int copy_delivered(struct wp_machine *machine, const struct wp_row *row, 
         return WP_OK;
     }
     uint32_t place = (uint32_t)(machine->ended_others.size / sizeof(struct wp_ended_other));
-    WP_TRY(wp_buffer_append(
-        &machine->ended_others, &(struct wp_ended_other){.person = person}, sizeof(struct wp_ended_other)));
+    WP_TRY(wp_buffer_append(&machine->ended_others, &(struct wp_ended_other){.person = person}, sizeof(struct wp_ended_other)));
     if (first->other_count++ == 0) {
         first->first_other = place;
     } else {
@@ -154,12 +153,10 @@ static uint32_t displaced_find(const struct wp_machine *machine, const struct wp
     const struct wp_lane *rows = &mailbox->lanes[WP__LANE__RECEIPT];
     for (uint32_t i = 0; machine->level >= 3 && i < rows->count && i <= SPARED_MAX; i++) {
         const struct wp_row *row = wp_lane_row(rows, i);
-        bool is_needed =
-            !row->acknowledged || (wp_receipt_is_notice(row->receipt_state) &&
-                                      wp_history_keeps(machine, mailbox, WP__LANE__RECEIPT, row));
+        bool is_needed = !row->acknowledged || (wp_receipt_is_notice(row->receipt_state) &&
+                                                   wp_history_keeps(machine, mailbox, WP__LANE__RECEIPT, row));
         if (!is_needed || row->receipt_state == WP__RECEIPT_STATE__DELIVERED ||
-            row->receipt_state == WP__RECEIPT_STATE__GROUP ||
-            row->receipt_state == WP__RECEIPT_STATE__PRESENCE) {
+            row->receipt_state == WP__RECEIPT_STATE__GROUP || row->receipt_state == WP__RECEIPT_STATE__PRESENCE) {
             return i;
         }
     }
@@ -303,8 +300,7 @@ int wp_machine_ended_close(struct wp_machine *machine)
     for (uint32_t from = 0, to; from < count && !error; from = to) {
         uint32_t receipts = 0;
         for (to = from; to < count && ended[to].destination == ended[from].destination &&
-                        receipts + 1 + ended[to].other_count <= ITEM_RECEIPTS_MAX;
-            to++) {
+                        receipts + 1 + ended[to].other_count <= ITEM_RECEIPTS_MAX; to++) {
             receipts += 1 + ended[to].other_count;
         }
         error = ended[from].destination == machine->shard
