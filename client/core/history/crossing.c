@@ -36,8 +36,7 @@ void wp_crossing_shown_fill(struct wp_core *core, int64_t key, Wp__Act *act)
     }
 }
 
-/* Loads the message on the page `key` that the status lists as `text`. */
-static bool text_find(struct wp_core *core, int64_t key, const char *writer, uint32_t tag,
+bool wp_crossing_text_find(struct wp_core *core, int64_t key, const char *writer, uint32_t tag,
     struct wp_row *ret_row, Wp__HomeMessage **ret_text)
 {
     struct wp_scan scan = wp_list_scan(-key);
@@ -58,7 +57,7 @@ static json_t *missed_json(struct wp_core *core, int64_t page, const struct wp_p
 {
     struct wp_row row;
     Wp__HomeMessage *text;
-    bool is_stored = text_find(core, page, missed->writer, missed->tag, &row, &text);
+    bool is_stored = wp_crossing_text_find(core, page, missed->writer, missed->tag, &row, &text);
     if (is_stored) {
         json_object_set_new(out, "key", json_integer(row.key));
     }
@@ -132,17 +131,4 @@ void wp_crossing_json_add(struct wp_core *core, const Wp__HomeMessage *message, 
     const struct wp_arena outer = wp_scope_begin(core);
     json_object_set_new(out, "crossed", crossed_json(core, message));
     wp_scope_end(core, outer);
-}
-
-void wp_crossing_events_send(struct wp_core *core, int64_t key, const Wp__HomeMessage *page, uint32_t since)
-{
-    for (size_t i = 0; page->status && i < page->status->n_texts; i++) {
-        const Wp__PageText *text = page->status->texts[i];
-        struct wp_row row;
-        Wp__HomeMessage *message;
-        if (text->number > since && (text->crossed != 0 || text->lost_race) &&
-            text_find(core, key, text->writer, text->tag, &row, &message)) {
-            wp_message_change_quietly(core, &row, message);
-        }
-    }
 }

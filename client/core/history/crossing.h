@@ -9,7 +9,8 @@
 void wp_crossing_shown_fill(struct wp_core *core, int64_t key, Wp__Act *act);
 /* Adds the member `crossed` to a text's JSON, if the status of its page marks it. */
 void wp_crossing_json_add(struct wp_core *core, const Wp__HomeMessage *message, json_t *out);
-/* Sends a quiet event for each crossed text that the page's status has gained after the number `since`. */
-void wp_crossing_events_send(struct wp_core *core, int64_t key, const Wp__HomeMessage *page, uint32_t since);
+/* Loads the message on the page `key` that the status lists with this writer and tag. */
+bool wp_crossing_text_find(struct wp_core *core, int64_t key, const char *writer, uint32_t tag,
+    struct wp_row *ret_row, Wp__HomeMessage **ret_text);
 
 #endif

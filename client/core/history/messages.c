@@ -47,12 +47,6 @@
 #define EARLY_MS (2 * DAY_MS) /* a copy of what another device sent comes sooner, or never */
 #define SEEN_COUNT 50000      /* more than a mailbox holds */
 
-void wp_message_mark(
-    const struct wp_core *core, const char *from, struct wp_slice id, uint8_t ret_mark[WP_MARK_SIZE])
-{
-    wp_store_mark(core->store, WP_TABLE_MESSAGES, wp_slice(from, strlen(from)), id, ret_mark);
-}
-
 /* The page of a correction has a new heading. Returns whether the correction is to make no sound. */
 static bool corrected_page_tell(struct wp_core *core, const Wp__HomeMessage *correction)
 {
@@ -215,15 +209,6 @@ int wp_message_add(struct wp_core *core, const Wp__HomeMessage *message, Wp__Hom
     return error;
 }
 
-int wp_message_get(struct wp_core *core, int64_t key, struct wp_row *ret_row, Wp__HomeMessage **ret_message)
-{
-    int error = wp_store_get(core->store, WP_TABLE_MESSAGES, key, ret_row);
-    if (error) {
-        return error == WP_E_NOT_FOUND ? error : wp_core_fail(core, error);
-    }
-    return wp_row_head(core, ret_row, &wp__home_message__descriptor, (ProtobufCMessage **)ret_message);
-}
-
 int wp_message_alias_add(struct wp_core *core, int64_t key, struct wp_slice id, const char *person)
 {
     return wp_message_alias_put(core, key, core->identity.user, id, person);
@@ -241,39 +226,6 @@ int wp_message_alias_put(
         return WP_OK;
     }
     return wp_row_save(core, WP_TABLE_SENT, &row, &whom.base, id);
-}
-
-int wp_message_find(struct wp_core *core, const char *from, struct wp_slice id, struct wp_row *ret_row,
-    Wp__HomeMessage **ret_message, char ret_person[WP_NAME_SIZE_MAX + 1])
-{
-    uint8_t mark[WP_MARK_SIZE];
-    wp_message_mark(core, from, id, mark);
-    ret_person[0] = '\0';
-    int error = wp_store_find(core->store, WP_TABLE_MESSAGES, mark, ret_row);
-    if (error == WP_OK) {
-        return wp_row_head(core, ret_row, &wp__home_message__descriptor, (ProtobufCMessage **)ret_message);
-    }
-    if (error == WP_E_NOT_FOUND) {
-        error = wp_store_find(core->store, WP_TABLE_SENT, mark, ret_row);
-    }
-    Wp__HomePerson *whom;
-    if (error) {
-        return error == WP_E_NOT_FOUND ? error : wp_core_fail(core, error);
-    }
-    error = wp_row_head(core, ret_row, &wp__home_person__descriptor, (ProtobufCMessage **)&whom);
-    if (!error) {
-        snprintf(ret_person, WP_NAME_SIZE_MAX + 1, "%s", whom->person);
-        error = wp_message_get(core, ret_row->group, ret_row, ret_message);
-    }
-    return error;
-}
-
-int wp_reference_find(struct wp_core *core, const Wp__Reference *reference, struct wp_row *ret_row,
-    Wp__HomeMessage **ret_message)
-{
-    char alias[WP_NAME_SIZE_MAX + 1];
-    return wp_message_find(
-        core, reference->sender, wp_binary_slice(reference->id), ret_row, ret_message, alias);
 }
 
 /* Tries each name of a table whose heads begin with one. They are decoded outside the arena, as they are
@@ -662,15 +614,6 @@ static json_t *pointer_json(ProtobufCBinaryData id, int64_t key)
     char text[WP_UUID_TEXT_SIZE];
     wp_uuid_format(id.data, text);
     return json_pack("{s:s, s:I}", "id", text, "key", (json_int_t)key);
-}
-
-json_t *wp_photo_json(const Wp__HomeMessage *message)
-{
-    if (!message->photo) {
-        return NULL;
-    }
-    return json_pack("{s:s, s:I, s:I, s:I}", "type", WP_PHOTO_TYPE, "bytes", (json_int_t)message->photo->size, "width",
-        (json_int_t)message->photo->width, "height", (json_int_t)message->photo->height);
 }
 
 /* `out` has its status already. */

@@ -6,11 +6,8 @@
 #include "client/core/history/crossing.h"
 #include "client/core/history/lists.h"
 #include "client/core/history/messages.h"
-#include "client/core/outbox/outbox.h"
 #include "client/core/pages/page_people.h"
-#include "client/core/pages/relief.h"
 #include "client/core/pages/stat.h"
-#include "client/core/status/correction_status.h"
 #include "client/core/status/home_status.h"
 #include "proto/address.h"
 #include "proto/crypto/act_signature.h"
@@ -152,82 +149,17 @@ bool wp_home_status_merge(
     return !core->failed;
 }
 
-void wp_home_status_take(struct wp_core *core, int64_t key, Wp__PageStatus *status)
+void wp_home_crossings_tell(struct wp_core *core, int64_t key, const Wp__HomeMessage *page, uint32_t since)
 {
-    struct wp_row row;
-    Wp__HomeMessage *page;
-    bool alerts = false;
-    if (wp_message_get(core, key, &row, &page) != WP_OK || page->page_key != 0) {
-        return;
+    for (size_t i = 0; page->status && i < page->status->n_texts; i++) {
+        const Wp__PageText *text = page->status->texts[i];
+        struct wp_row row;
+        Wp__HomeMessage *message;
+        if (text->number > since && (text->crossed != 0 || text->lost_race) &&
+            wp_crossing_text_find(core, key, text->writer, text->tag, &row, &message)) {
+            wp_message_change_quietly(core, &row, message);
+        }
     }
-    const uint32_t number = page->status ? page->status->number : 0;
-    const bool reminded = wp_correction_reminds(core, page);
-    if (!wp_home_status_merge(core, key, page, status, &alerts)) {
-        return;
-    }
-    if (alerts) {
-        wp_message_change(core, &row, page, wp_slice(NULL, 0));
-    } else {
-        wp_message_change_quietly(core, &row, page);
-    }
-    wp_crossing_events_send(core, key, page, number);
-    if (!reminded && wp_correction_reminds(core, page)) {
-        wp_stat_ring_again(core, key);
-    }
-    wp_relief_review(core, key);
-}
-
-int wp_page_put_away(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *page, bool is_done)
-{
-    Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
-    Wp__Letter letter = WP__LETTER__INIT;
-    Wp__Answer answer = WP__ANSWER__INIT;
-    Wp__Reference reference = wp_message_reference(page);
-    if (is_done) {
-        answer.kind = page->mine ? WP__ANSWER__KIND__ENDED : WP__ANSWER__KIND__DONE;
-        page->finished_ms = core->now_ms;
-    } else {
-        answer.kind = WP__ANSWER__KIND__HIDDEN;
-        page->is_put_away = true;
-    }
-    answer.page = &reference;
-    outgoing.to = wp_lend_text(core->identity.user);
-    letter.kind = WP__LETTER__KIND__ANSWER;
-    letter.answer = &answer;
-    letter.read = &reference.id;
-    letter.n_read = 1;
-    letter.written_ms = core->now_ms;
-    (void)wp_outbox_add(
-        core, &outgoing, &letter); /* If the queue is full, the other devices keep the page. */
-    if (!wp_stat_ensure(core, page)) {
-        return core->failed;
-    }
-    return wp_stat_save(core, row, page);
-}
-
-void wp_page_statement_take(
-    struct wp_core *core, const char *person, const Wp__Answer *answer, uint64_t time_ms)
-{
-    Wp__HomeNotice notice = WP__HOME_NOTICE__INIT;
-    Wp__HomeEvent event = WP__HOME_EVENT__INIT;
-    if (!answer || !answer->page || answer->page->id.len != WP_UUID_SIZE ||
-        !wp_address_valid(answer->page->sender) ||
-        (answer->kind == WP__ANSWER__KIND__ENDED) != (strcmp(person, answer->page->sender) == 0)) {
-        return;
-    }
-    if (answer->kind == WP__ANSWER__KIND__DONE || answer->kind == WP__ANSWER__KIND__ENDED) {
-        event.kind = WP__HOME_EVENT__KIND__DONE;
-    } else if (answer->kind == WP__ANSWER__KIND__HIDDEN) {
-        event.kind = WP__HOME_EVENT__KIND__HIDDEN;
-    } else if (answer->kind != WP__ANSWER__KIND__ACCEPTED) {
-        return;
-    }
-    notice.kind = WP__HOME_NOTICE__KIND__EVENT;
-    notice.event = &event;
-    notice.name = wp_lend_text(person);
-    notice.time_ms = time_ms;
-    notice.signed_for = answer->page->sender;
-    wp_stat_notice_take(core, wp_binary_slice(answer->page->id), &notice);
 }
 
 /* Only a device of release 0.6.0 tells other people, once it has gone on without the page's home. Anybody who

@@ -10,16 +10,11 @@
  */
 bool wp_home_status_merge(
     struct wp_core *core, int64_t key, Wp__HomeMessage *page, Wp__PageStatus *status, bool *ret_alerts);
-/* The same for the stored page `key`, which is saved. */
-void wp_home_status_take(struct wp_core *core, int64_t key, Wp__PageStatus *status);
+/* Sends a quiet event for each crossed text that the page's status has gained after the number `since`. */
+void wp_home_crossings_tell(struct wp_core *core, int64_t key, const Wp__HomeMessage *page, uint32_t since);
 
-/* This user finishes or hides the page, or confirms its withdrawal, on their own devices only. Saves it. */
-[[nodiscard]] int wp_page_put_away(
-    struct wp_core *core, struct wp_row *row, Wp__HomeMessage *page, bool is_done);
-/* Takes the signed letter in which another device says so, or keeps it if its page has yet to arrive. */
-void wp_page_statement_take(
-    struct wp_core *core, const char *person, const Wp__Answer *answer, uint64_t time_ms);
-/* Applies the notice that it has become. Returns whether the caller has to save the page. */
+/* Applies the notice that a statement has become (put_away.h). Returns whether the caller has to save the
+ * page. */
 bool wp_page_statement_merge(struct wp_core *core, Wp__HomeMessage *page, const Wp__HomeNotice *statement);
 
 #endif

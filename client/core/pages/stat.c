@@ -15,6 +15,7 @@
 #include "client/core/outbox/act_queue.h"
 #include "client/core/outbox/channel.h"
 #include "client/core/pages/home.h"
+#include "client/core/pages/relief.h"
 #include "client/core/state/effects.h"
 #include "client/core/state/questions.h"
 #include "client/core/status/correction_status.h"
@@ -29,7 +30,7 @@
 
 #define IDS_MAX 8U
 #define COVERS_MAX 16U
-#define NOTICES_MAX 64U /* In each list of a STAT. */
+#define EARLY_STATEMENTS_MAX 64U /* About one id. */
 #define RPCS_MAX 8U
 #define READS_MAX 2U /* They must leave room for the RPCs that sending needs. */
 #define LISTED_MAX 10U
@@ -168,21 +169,6 @@ static bool notified_set(Wp__HomeMessage *message, const char *person)
         }
     }
     return changed;
-}
-
-bool wp_stat_list_add(struct wp_core *core, Wp__HomeNotice ***list, size_t *count, Wp__HomeNotice *notice)
-{
-    if (*count >= NOTICES_MAX || wp_notices_have(*list, *count, notice)) {
-        return false;
-    }
-    size_t size = sizeof(Wp__HomeNotice *);
-    Wp__HomeNotice **longer = (Wp__HomeNotice **)wp_arena_copy(core, (void *)*list, *count * size, size);
-    if (!longer) {
-        return false;
-    }
-    longer[(*count)++] = notice;
-    *list = longer;
-    return true;
 }
 
 /* This user has declined, perhaps on another device. That does not answer a later notice to them as a cover.
@@ -429,11 +415,36 @@ static void notice_save(struct wp_core *core, int64_t key, Wp__HomeNotice *notic
     }
 }
 
+static void status_save(struct wp_core *core, int64_t key, Wp__PageStatus *status)
+{
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    bool alerts = false;
+    if (wp_message_get(core, key, &row, &page) != WP_OK || page->page_key != 0) {
+        return;
+    }
+    const uint32_t number = page->status ? page->status->number : 0;
+    const bool reminded = wp_correction_reminds(core, page);
+    if (!wp_home_status_merge(core, key, page, status, &alerts)) {
+        return;
+    }
+    if (alerts) {
+        wp_message_change(core, &row, page, wp_slice(NULL, 0));
+    } else {
+        wp_message_change_quietly(core, &row, page);
+    }
+    wp_home_crossings_tell(core, key, page, number);
+    if (!reminded && wp_correction_reminds(core, page)) {
+        wp_stat_ring_again(core, key);
+    }
+    wp_relief_review(core, key);
+}
+
 static void notice_apply(struct wp_core *core, int64_t key, Wp__HomeNotice *notice)
 {
     const struct wp_arena outer = wp_scope_begin(core);
     if (notice->status) {
-        wp_home_status_take(core, key, notice->status);
+        status_save(core, key, notice->status);
     } else {
         notice_save(core, key, notice);
     }
@@ -459,7 +470,8 @@ void wp_stat_notice_take(struct wp_core *core, struct wp_slice id, Wp__HomeNotic
     /* The message, or a cover's notice about it, may still be on its way. */
     row =
         (struct wp_row){.group = scan.group, .state = notice->signed_for[0] != '\0', .time_ms = core->now_ms};
-    if (row.state == 0 || wp_store_count(core->store, WP_TABLE_EARLY, row.state, &scan.group) < NOTICES_MAX) {
+    if (row.state == 0 ||
+        wp_store_count(core->store, WP_TABLE_EARLY, row.state, &scan.group) < EARLY_STATEMENTS_MAX) {
         wp_row_save(core, WP_TABLE_EARLY, &row, &notice->base, wp_slice(NULL, 0));
     }
 }

@@ -9,7 +9,7 @@
 #include "client/core/outbox/reactions.h"
 #include "client/core/people/groups.h"
 #include "client/core/people/names.h"
-#include "client/core/requests/reply.h"
+#include "client/core/requests/named_message.h"
 #include "proto/address.h"
 #include "proto/group_id.h"
 #include "proto/push.h"

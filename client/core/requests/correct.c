@@ -9,7 +9,7 @@
 #include "client/core/history/messages.h"
 #include "client/core/history/page_source.h"
 #include "client/core/requests/drafts.h"
-#include "client/core/requests/reply.h"
+#include "client/core/requests/named_message.h"
 #include "client/core/status/correction_status.h"
 #include "proto/address.h"
 #include "proto/page/query.h"

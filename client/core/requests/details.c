@@ -2,6 +2,7 @@
  * which a program can see is one row here. */
 #include "client/core/requests/details.h"
 #include "client/core/history/lists.h"
+#include "client/core/requests/named_message.h"
 #include "client/core/status/home_status.h"
 
 #include <string.h>
@@ -12,7 +13,6 @@
 #include "client/core/keys/contacts.h"
 #include "client/core/pages/page_people.h"
 #include "client/core/people/names.h"
-#include "client/core/requests/reply.h"
 #include "client/core/status/link_status.h"
 #include "client/core/status/proof.h"
 #include "client/core/status/role_status.h"

@@ -12,6 +12,7 @@
 #include "client/core/pages/page_people.h"
 #include "client/core/people/names.h"
 #include "client/core/requests/drafts.h"
+#include "client/core/requests/named_message.h"
 #include "client/core/requests/page_row.h"
 #include "client/core/requests/reply.h"
 #include "client/core/status/home_status.h"

@@ -37,6 +37,7 @@
 #include "client/core/requests/duty.h"
 #include "client/core/requests/group_requests.h"
 #include "client/core/requests/message_search.h"
+#include "client/core/requests/named_message.h"
 #include "client/core/requests/new_page.h"
 #include "client/core/requests/page_actions.h"
 #include "client/core/requests/page_lists.h"
