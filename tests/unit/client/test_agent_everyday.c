@@ -238,13 +238,14 @@ TEST(a_thumbs_up_is_marked_until_it_leaves_and_repeats_no_message_for_programs)
     assert_null(strstr(joined(dan->events, "event"), "message"));
 }
 
-TEST(a_teams_chat_message_that_is_forwarded_to_a_member_is_one_page)
+TEST(a_teams_chat_message_that_is_forwarded_to_a_member_stays_apart_from_the_new_page)
 {
     rig_write(ann, "#" RIG_TEAM, "routine", "bed 4");
     forward(bob, "bed 4", "dan");
-    act(dan, "take", "bed 4");
-    assert_string_equal(text_at(at(found(bob, "bed 4"), "status"), "code"), "taken");
-    assert_non_null(at(found(ann, "bed 4"), "work"));
+    assert_int_equal(json_array_size(search(dan, "bed 4")), 2);
+    act(dan, "take", "Forwarded from");
+    assert_string_equal(text_at(found(bob, "Forwarded from"), "status.code"), "taken");
+    assert_null(at(found(ann, "bed 4"), "work"));
 }
 
 TEST(a_reply_in_a_teams_chat_does_not_pass_for_part_of_a_forward)
@@ -256,8 +257,8 @@ TEST(a_reply_in_a_teams_chat_does_not_pass_for_part_of_a_forward)
     assert_string_equal(text_at(found(bob, "allergy"), "state"), "new");
     assert_null(at(found(bob, "allergy"), "page_key"));
     assert_null(at(found(bob, "allergy"), "caution"));
-    act(cat, "take", "bed 4");
-    type(ann, "bed 4", "febrile");
+    act(cat, "take", "Forwarded from");
+    type(bob, "Forwarded from", "febrile");
     assert_non_null(at(found(cat, "febrile"), "page_key"));
     assert_null(at(found(dan, "bed 4"), "work"));
 }

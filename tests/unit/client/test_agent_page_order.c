@@ -1,5 +1,4 @@
-/* The state of a page without a home follows what people did and knew, also when their actions wait in a
- * queue or cross. */
+/* The state of a page follows what people did and knew, also when their acts wait in a queue or cross. */
 #include "tests/support/test.h"
 #include "tests/unit/client/page_steps.h"
 #include "tests/unit/client/rig_home.h"
@@ -17,7 +16,6 @@ static void time_pass(void)
 static void page_send(const char *to)
 {
     rig_write(ann, to, "urgent", PAGE);
-    rig_home_leave(rig);
     time_pass();
 }
 
@@ -48,7 +46,7 @@ static void come_online(struct rig_device *device, uint64_t lag_ms)
 
 TEST_FIXTURE(setup, page_teardown);
 
-static void follow_up_cross(struct rig_device *offline)
+static void follow_up_cross(struct rig_device *offline, const char *anns_status, const char *bobs_status)
 {
     page_send("#" RIG_TEAM);
     rig_down(offline);
@@ -56,9 +54,10 @@ static void follow_up_cross(struct rig_device *offline)
     tap(bob, "take");
     tap(bob, "finish");
     come_online(offline, 0);
-    SHOWS(ann, "Waiting for bob");
-    SHOWS(bob, "Waiting for you");
+    SHOWS(ann, anns_status);
+    SHOWS(bob, bobs_status);
     assert_null(at(found(ann, PAGE), "done"));
+    assert_non_null(at(found(bob, PAGE), "work.open"));
     tap(bob, "finish");
     SHOWS(ann, "Done");
     SHOWS(bob, "Done");
@@ -66,15 +65,15 @@ static void follow_up_cross(struct rig_device *offline)
 
 TEST(a_team_page_stays_open_if_its_taker_was_offline_for_the_follow_up)
 {
-    follow_up_cross(bob);
+    follow_up_cross(bob, "Taken by bob", "Taken by you");
 }
 
 TEST(a_team_page_stays_open_if_its_follow_up_was_still_queued)
 {
-    follow_up_cross(ann);
+    follow_up_cross(ann, "Waiting for bob", "Waiting for you");
 }
 
-TEST(a_second_taker_who_missed_the_follow_up_is_asked_on_every_device)
+TEST(a_late_done_that_missed_the_follow_up_does_not_reopen_a_finished_page)
 {
     page_send("#" RIG_TEAM);
     rig_down(dan);
@@ -82,10 +81,8 @@ TEST(a_second_taker_who_missed_the_follow_up_is_asked_on_every_device)
     tap(bob, "finish");
     tap(dan, "finish");
     come_online(dan, 0);
-    SHOWS(ann, "Waiting for dan");
-    assert_non_null(at(found(dan, PAGE), "work.open"));
-    tap(dan, "finish");
     SHOWS(ann, "Done");
+    assert_non_null(found(dan, "BP now 70"));
 }
 
 TEST(an_added_person_does_not_finish_the_page_of_a_sleeping_addressee)
@@ -198,8 +195,9 @@ TEST(a_follow_up_reopens_a_page_that_was_taken_with_a_fast_clock)
     SHOWS(bob, "Waiting for you");
 }
 
-static void fast_clock_follow_up(void)
+TEST(an_answer_stays_below_its_question_after_a_follow_up_with_a_fast_clock)
 {
+    page_send("bob");
     start_offline(ann, -120000);
     say(ann, "hurry");
     say(ann, "bed 6");
@@ -210,16 +208,14 @@ static void fast_clock_follow_up(void)
     assert_string_equal(joined(at(screen(bob, PAGE), "replies"), "text"), "hurry bed 6 fluids? yes");
 }
 
-TEST(an_answer_stays_below_its_question_after_a_follow_up_with_a_fast_clock)
+TEST(a_page_that_its_home_has_left_is_untracked_and_stays_open)
 {
     page_send("bob");
-    fast_clock_follow_up();
-}
-
-TEST(the_same_holds_for_texts_that_travel_in_acts)
-{
-    rig_write(ann, "bob", "urgent", PAGE);
-    fast_clock_follow_up();
+    tap(bob, "take");
+    rig_home_leave(rig);
+    assert_true(json_is_true(at(found(ann, PAGE), "work.untracked")));
+    assert_true(json_is_true(at(found(bob, PAGE), "work.untracked")));
+    assert_non_null(at(found(bob, PAGE), "work.open"));
 }
 
 static void answers_cross(const char *queued, const char *later)
@@ -239,8 +235,11 @@ TEST(a_take_at_the_desk_outranks_a_cant_that_the_phone_had_queued)
     SHOWS(bob, "Taken by you");
 }
 
-TEST(a_cant_at_the_desk_outranks_a_take_that_the_phone_had_queued)
+/* No clock orders acts, so Bob must see that he has the page again. */
+TEST(a_queued_take_that_arrives_after_a_cant_at_the_desk_keeps_the_page_on_the_list)
 {
     answers_cross("take", "cant");
-    SHOWS(ann, "No answer: call");
+    SHOWS(ann, "Taken by bob");
+    SHOWS(bob, "Taken by you");
+    assert_non_null(at(found(bob, PAGE), "work.open"));
 }

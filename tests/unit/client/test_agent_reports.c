@@ -94,7 +94,7 @@ TEST(a_later_stat_needs_its_own_answer_and_makes_nobody_a_cover)
 
 TEST(the_notice_of_a_report_that_a_forward_has_brought_is_not_shown)
 {
-    system_send("wp/v1/inbox/routine/lab", "normal");
+    system_send("wp/v1/inbox/urgent/lab", "normal");
     forward(bob, "normal", "dan");
     page_publish(dan, "wp/v1/inbox/routine/wardpost",
         (const char *[]){"wp-id", "01a2d0b7-6510-7b0a-9ba4-e1851ba31246", "wp-from", "cluster", "wp-notice",
