@@ -18,7 +18,6 @@
 #include "base/try.h"
 #include "router/page/forward.h"
 #include "router/page/home.h"
-#include "router/page/homeless.h"
 #include "router/page/opening.h"
 #include "router/page/outcome.h"
 #include "router/page/wanted.h"

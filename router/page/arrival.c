@@ -13,7 +13,6 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "router/page/decision.h"
-#include "router/page/homeless.h"
 #include "router/page/outcome.h"
 
 [[nodiscard]] static int routed_announce(struct wp_page_run *run)

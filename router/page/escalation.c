@@ -18,7 +18,6 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "router/page/arrival.h"
-#include "router/page/homeless.h"
 #include "router/page/inform.h"
 #include "router/page/outcome.h"
 #include "router/page/review.h"

@@ -13,17 +13,11 @@
 #include "router/page/arrival.h"
 #include "router/page/decision.h"
 #include "router/page/home.h"
-#include "router/page/homeless.h"
 #include "router/page/homeless_list.h"
 #include "router/page/inform.h"
+#include "router/page/link.h"
 #include "router/page/outcome.h"
-
-int wp_page_reader_register(struct wp_page_run *run, const char *reader, const char *forwarder, bool undone)
-{
-    return wp_page_step_send(run, reader,
-        (struct wp_step){
-            WP_STEP_FORWARDED, .name = reader, .forwarder = forwarder, .forward.undone = undone});
-}
+#include "router/page/people.h"
 
 struct wp_step wp_forward_end_step(const char *reader, const char *forwarder, enum wp_forward_end reason)
 {
@@ -88,6 +82,48 @@ int wp_page_on_forwarded(struct wp_page_run *run, const struct wp_page_event *ev
     return wp_page_notify_latecomer(run, step->name);
 }
 
+static uint32_t deadline_s(const struct wp_page_run *run)
+{
+    uint32_t seconds = 0;
+    if (wp_page_is_stat(run->page)) {
+        seconds = run->world->deadline_s;
+    } else if (run->page->head.lane == WP__LANE__URGENT) {
+        seconds = run->world->urgent_deadline_s;
+    }
+    if (seconds == 0) {
+        return WP_PAGE_FOLLOW_MS / 1000;
+    }
+    return seconds;
+}
+
+int wp_page_homeless_forward(
+    struct wp_page_run *run, const char *reader, const char *forwarder, uint64_t brought)
+{
+    const struct wp_page *page = run->page;
+    WP_TRY(wp_page_leave(run, forwarder));
+    if (page->list.forward_count >= WP_PAGE_FORWARDS_MAX) {
+        return WP_OK;
+    }
+    bool was_listed = wp_page_is_listed(page, run->world, wp_page_list_find(&page->list, reader));
+    WP_TRY(wp_page_forward_begin(run, reader, forwarder, deadline_s(run)));
+    if (was_listed) {
+        return WP_OK;
+    }
+    return wp_page_links_send(run, reader, brought);
+}
+
+/* An older client does not tell the cluster of a Take, so its user would be rung in vain. */
+int wp_page_on_forward_turn(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const struct wp_step *owed = &event->step;
+    const struct wp_page_user user = wp_page_user_find(run, owed->name);
+    if (!user.device || user.reports_pages) {
+        return WP_OK;
+    }
+    return wp_page_step_send(
+        run, run->page->head.address, wp_forward_end_step(owed->name, owed->forwarder, WP_FORWARD_UNTRACKED));
+}
+
 /* The step comes to the home from the forwarder's shard, and to the reader's shard from the home. */
 int wp_page_on_forward_owed(struct wp_page_run *run, const struct wp_page_event *event)
 {
@@ -98,11 +134,37 @@ int wp_page_on_forward_owed(struct wp_page_run *run, const struct wp_page_event 
     return wp_page_on_forward_turn(run, event);
 }
 
+static bool is_sender_warned(const struct wp_page *page)
+{
+    bool was_warned = wp_page_has(page, WP_STEP_UNOPENED) || wp_page_has(page, WP_STEP_DELAYED);
+    return wp_page_overdue(page->state) ||
+           (wp_page_open(page->state) && was_warned && !wp_page_is_attended(page));
+}
+
+/* A reader's Can't reaches the forwarder and the sender as a reply, so only the deadline needs notices. */
+[[nodiscard]] static int homeless_return(struct wp_page_run *run, struct wp_step end)
+{
+    const struct wp_page *page = run->page;
+    bool is_senders = wp_page_is_sender(page, end.forwarder);
+    if (end.forward_end.reason != WP_FORWARD_LATE) {
+        /* This may be the Take of somebody who was added after the deadline. */
+        if (is_senders && is_sender_warned(page)) {
+            return wp_page_reader_warn(run, end.name);
+        }
+        return WP_OK;
+    }
+    WP_TRY(wp_page_receipt(run, end.forwarder, WP__RECEIPT_STATE__RETURNED, end.name, WP_OK));
+    if (is_senders || page->head.from_system) {
+        return WP_OK;
+    }
+    return wp_page_receipt(run, page->head.sender, WP__RECEIPT_STATE__RETURNED, end.name, WP_OK);
+}
+
 [[nodiscard]] static int forward_return(struct wp_page_run *run, struct wp_step end)
 {
     const struct wp_page *page = run->page;
     if (wp_page_is_homeless(page)) {
-        WP_TRY(wp_page_homeless_return(run, end));
+        WP_TRY(homeless_return(run, end));
     }
     if (wp_page_is_sender(page, end.forwarder) || wp_page_is_open_stat(page)) {
         return WP_OK; /* Nobody else waits, or the escalation finds somebody. */

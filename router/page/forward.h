@@ -5,6 +5,7 @@
 
 #include "router/page/run.h"
 
+wp_page_handler wp_page_on_forward_turn;
 /* The following handle a step of their name. */
 wp_page_handler wp_page_on_forwarded, wp_page_on_forward_owed, wp_page_on_forward_ended,
     wp_page_on_forward_returned;
@@ -16,9 +17,9 @@ wp_page_handler wp_page_on_forwarded, wp_page_on_forward_owed, wp_page_on_forwar
 [[nodiscard]] int wp_page_forwards_decline(struct wp_page_run *run, const char *reader);
 /* At the home, ends one forward that is due. */
 [[nodiscard]] int wp_page_forwards_review(struct wp_page_run *run);
-/* Tells the reader's shard that the reader has the page by this forward, or no longer has. */
-[[nodiscard]] int wp_page_reader_register(
-    struct wp_page_run *run, const char *reader, const char *forwarder, bool undone);
 struct wp_step wp_forward_end_step(const char *reader, const char *forwarder, enum wp_forward_end reason);
+/* At the home, adds a forward that is no act. `brought` has a bit for each link that has been passed on. */
+[[nodiscard]] int wp_page_homeless_forward(
+    struct wp_page_run *run, const char *reader, const char *forwarder, uint64_t brought);
 
 #endif

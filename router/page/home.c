@@ -406,3 +406,26 @@ int wp_page_on_inherit(struct wp_page_run *run, const struct wp_page_event *even
     return wp_page_record(run,
         (struct wp_step){WP_STEP_INHERITED, .inherits_alarm = raises_alarm, .inherit.waited_ms = waited_ms});
 }
+
+int wp_page_leave(struct wp_page_run *run, const char *person)
+{
+    const struct wp_page *page = run->page;
+    const struct wp_step step = {WP_STEP_ACT, .name = person, .act.kind = WP_ACT_LEAVE};
+    if (page->head.rules->keeps_status) {
+        return WP_OK;
+    }
+    if (!page->is_home && wp_page_can_be_decided(page)) {
+        return wp_page_report(run, step);
+    }
+    if (!wp_page_is_decided(page)) {
+        return WP_OK;
+    }
+    return wp_page_record(run, step);
+}
+
+int wp_page_reader_register(struct wp_page_run *run, const char *reader, const char *forwarder, bool undone)
+{
+    return wp_page_step_send(run, reader,
+        (struct wp_step){
+            WP_STEP_FORWARDED, .name = reader, .forwarder = forwarder, .forward.undone = undone});
+}

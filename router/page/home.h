@@ -29,5 +29,10 @@ bool wp_page_has_text(const struct wp_page_run *run, const char *person);
 [[nodiscard]] int wp_page_join(struct wp_page_run *run, uint64_t accepted_ms);
 
 wp_page_handler wp_page_on_step, wp_page_on_inherit;
+/* Makes a decided page homeless, unless it keeps its status. It raises no event. */
+[[nodiscard]] int wp_page_leave(struct wp_page_run *run, const char *person);
+/* Tells the reader's shard that the reader has the page by this forward, or no longer has. */
+[[nodiscard]] int wp_page_reader_register(
+    struct wp_page_run *run, const char *reader, const char *forwarder, bool undone);
 
 #endif

@@ -9,8 +9,6 @@
  * 4. A decided page of rule set 6 records its follow-ups too, because it may yet become homeless. */
 #include "router/page/homeless.h"
 
-#include <sys/param.h>
-
 #include "base/error.h"
 #include "base/try.h"
 #include "router/page/decision.h"
@@ -21,67 +19,7 @@
 #include "router/page/link.h"
 #include "router/page/people.h"
 
-int wp_page_leave(struct wp_page_run *run, const char *person)
-{
-    const struct wp_page *page = run->page;
-    const struct wp_step step = {WP_STEP_ACT, .name = person, .act.kind = WP_ACT_LEAVE};
-    if (page->head.rules->keeps_status) {
-        return WP_OK;
-    }
-    if (!page->is_home && wp_page_can_be_decided(page)) {
-        return wp_page_report(run, step);
-    }
-    if (!wp_page_is_decided(page)) {
-        return WP_OK;
-    }
-    return wp_page_record(run, step);
-}
-
-bool wp_page_all_declined(const struct wp_page_run *run)
-{
-    const struct wp_page *page = run->page;
-    bool has_members = false;
-    for (uint32_t i = 0; i < page->list.count; i++) {
-        const struct wp_listed *listed = &page->list.people[i];
-        if (wp_page_is_listed(page, run->world, listed) && wp_page_awaits(page, run->world, listed)) {
-            return false;
-        }
-        has_members = has_members || listed->is_member;
-    }
-    return has_members || !page->addressing->has_members; /* A large team's members are not listed. */
-}
-
 /* Forwards. */
-
-static uint32_t deadline_s(const struct wp_page_run *run)
-{
-    uint32_t seconds = 0;
-    if (wp_page_is_stat(run->page)) {
-        seconds = run->world->deadline_s;
-    } else if (run->page->head.lane == WP__LANE__URGENT) {
-        seconds = run->world->urgent_deadline_s;
-    }
-    if (seconds == 0) {
-        return WP_PAGE_FOLLOW_MS / 1000;
-    }
-    return seconds;
-}
-
-int wp_page_homeless_forward(
-    struct wp_page_run *run, const char *reader, const char *forwarder, uint64_t brought)
-{
-    const struct wp_page *page = run->page;
-    WP_TRY(wp_page_leave(run, forwarder));
-    if (page->list.forward_count >= WP_PAGE_FORWARDS_MAX) {
-        return WP_OK;
-    }
-    bool was_listed = wp_page_is_listed(page, run->world, wp_page_list_find(&page->list, reader));
-    WP_TRY(wp_page_forward_begin(run, reader, forwarder, deadline_s(run)));
-    if (was_listed) {
-        return WP_OK;
-    }
-    return wp_page_links_send(run, reader, brought);
-}
 
 /* The reader of a corrected page is asked beside the new page's addressee, so the page keeps its home. */
 [[nodiscard]] static int corrected_reader_add(struct wp_page_run *run, const char *reader)
@@ -144,102 +82,7 @@ int wp_page_forward_without_list(struct wp_page_run *run, const struct wp_step *
     return wp_page_reader_register(run, step->name, step->forwarder, is_undone);
 }
 
-/* An older client does not tell the cluster of a Take, so its user would be rung in vain. */
-int wp_page_on_forward_turn(struct wp_page_run *run, const struct wp_page_event *event)
-{
-    const struct wp_step *owed = &event->step;
-    const struct wp_page_user user = wp_page_user_find(run, owed->name);
-    if (!user.device || user.reports_pages) {
-        return WP_OK;
-    }
-    return wp_page_step_send(
-        run, run->page->head.address, wp_forward_end_step(owed->name, owed->forwarder, WP_FORWARD_UNTRACKED));
-}
-
-static bool is_sender_warned(const struct wp_page *page)
-{
-    bool was_warned = wp_page_has(page, WP_STEP_UNOPENED) || wp_page_has(page, WP_STEP_DELAYED);
-    return wp_page_overdue(page->state) ||
-           (wp_page_open(page->state) && was_warned && !wp_page_is_attended(page));
-}
-
-[[nodiscard]] static int reader_warn(struct wp_page_run *run, const char *reader)
-{
-    const char *addressee = wp_address_parse(run->page->head.address).name;
-    return wp_page_receipt(run, reader, WP__RECEIPT_STATE__UNOPENED, addressee, WP_OK);
-}
-
-/* The readers of the sender's own forwards are warned with the sender, who may have left the bedside to them.
- * Only their devices know whether they were added or asked instead. */
-int wp_page_readers_warn(struct wp_page_run *run)
-{
-    const struct wp_page_list *list = &run->page->list;
-    if (!wp_page_is_homeless(run->page)) {
-        return WP_OK; /* Its status warns them. */
-    }
-    for (uint32_t i = 0; i < list->forward_count; i++) {
-        const struct wp_forward *forward = &list->forwards[i];
-        if (wp_page_is_sender(run->page, forward->forwarder) && !forward->is_taken &&
-            wp_page_list_forward(list, forward->reader) == forward) {
-            WP_TRY(reader_warn(run, forward->reader));
-        }
-    }
-    return WP_OK;
-}
-
-/* A reader's Can't reaches the forwarder and the sender as a reply, so only the deadline needs notices. */
-int wp_page_homeless_return(struct wp_page_run *run, struct wp_step end)
-{
-    const struct wp_page *page = run->page;
-    bool is_senders = wp_page_is_sender(page, end.forwarder);
-    if (end.forward_end.reason != WP_FORWARD_LATE) {
-        /* This may be the Take of somebody who was added after the deadline. */
-        if (is_senders && is_sender_warned(page)) {
-            return reader_warn(run, end.name);
-        }
-        return WP_OK;
-    }
-    WP_TRY(wp_page_receipt(run, end.forwarder, WP__RECEIPT_STATE__RETURNED, end.name, WP_OK));
-    if (is_senders || page->head.from_system) {
-        return WP_OK;
-    }
-    return wp_page_receipt(run, page->head.sender, WP__RECEIPT_STATE__RETURNED, end.name, WP_OK);
-}
-
-/* Links and follow-ups. */
-
-bool wp_page_homeless_link_wakes(const struct wp_page *page, const char *person)
-{
-    const struct wp_forward *forward = wp_page_list_forward(&page->list, person);
-    return wp_page_is_sender(page, person) || !wp_page_has_responsible(page) ||
-           (forward && !forward->is_taken) || wp_page_is_responsible(page, person);
-}
-
-/* The sender's device is online, and passes the page and the earlier messages on to a new holder. It cannot
- * have passed on what was linked between its fetch of the list and the follow-up. */
-int wp_page_follow_up_begin(struct wp_page_run *run, const struct wp_page_event *event, uint32_t number)
-{
-    const struct wp_page *page = run->page;
-    const Wp__RoleEntry *holder = wp_page_new_holder(page, run->world);
-    struct wp_step owed = {WP_STEP_FOLLOW_UP, .start.deadline_s = run->world->urgent_deadline_s};
-    if (event->link.awaited && wp_page_can_be_party(page, event->link.awaited)) {
-        owed.name = event->link.awaited;
-    }
-    if (owed.start.deadline_s) {
-        WP_TRY(wp_page_record(run, owed));
-    }
-    if (!holder) {
-        return WP_OK;
-    }
-    WP_TRY(wp_page_record(
-        run, (struct wp_step){WP_STEP_LISTED, .name = holder->address, .listed.reason = WP_LISTED_HOLDER}));
-    WP_TRY(wp_page_reader_register(run, holder->address, page->head.sender, false));
-    if (!page->head.rules->versions_holder) {
-        return WP_OK;
-    }
-    uint32_t known = MIN(wp_page_version_link_count(event->link.version), number);
-    return wp_page_links_send(run, holder->address, ((UINT64_C(1) << known) - 1) | UINT64_C(1) << number);
-}
+/* Follow-ups. */
 
 int wp_page_follow_ups_note(struct wp_page_run *run, const struct wp_page_act *act)
 {

@@ -13,6 +13,8 @@
  * 6. A later report that corrects a STAT gets that STAT's owners, as a replacement would. */
 #include "router/page/link.h"
 
+#include <sys/param.h>
+
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
@@ -20,13 +22,19 @@
 #include "router/page/correction.h"
 #include "router/page/decision.h"
 #include "router/page/home.h"
-#include "router/page/homeless.h"
 #include "router/page/people.h"
 #include "router/page/replacement.h"
 
 static bool is_report(const struct wp_page *page, const char *writer)
 {
     return page->head.from_system && wp_page_is_sender(page, writer);
+}
+
+static bool homeless_link_wakes(const struct wp_page *page, const char *person)
+{
+    const struct wp_forward *forward = wp_page_list_forward(&page->list, person);
+    return wp_page_is_sender(page, person) || !wp_page_has_responsible(page) ||
+           (forward && !forward->is_taken) || wp_page_is_responsible(page, person);
 }
 
 static bool is_woken(const struct wp_page *page, uint32_t number, const char *person)
@@ -36,7 +44,7 @@ static bool is_woken(const struct wp_page *page, uint32_t number, const char *pe
         const struct wp_page_part *part = wp_part_of(&page->status, person);
         return !text->is_seen && part && part->side != text->side && wp_part_is_open(part);
     }
-    return wp_page_is_homeless(page) && wp_page_homeless_link_wakes(page, person);
+    return wp_page_is_homeless(page) && homeless_link_wakes(page, person);
 }
 
 /* Says whether the person would be owed a correction of this page. A superseded page has passed its owners on
@@ -173,6 +181,33 @@ int wp_page_link_refusal(
     return WP_OK;
 }
 
+/* The sender's device is online, and passes the page and the earlier messages on to a new holder. It cannot
+ * have passed on what was linked between its fetch of the list and the follow-up. */
+[[nodiscard]] static int follow_up_begin(
+    struct wp_page_run *run, const struct wp_page_event *event, uint32_t number)
+{
+    const struct wp_page *page = run->page;
+    const Wp__RoleEntry *holder = wp_page_new_holder(page, run->world);
+    struct wp_step owed = {WP_STEP_FOLLOW_UP, .start.deadline_s = run->world->urgent_deadline_s};
+    if (event->link.awaited && wp_page_can_be_party(page, event->link.awaited)) {
+        owed.name = event->link.awaited;
+    }
+    if (owed.start.deadline_s) {
+        WP_TRY(wp_page_record(run, owed));
+    }
+    if (!holder) {
+        return WP_OK;
+    }
+    WP_TRY(wp_page_record(
+        run, (struct wp_step){WP_STEP_LISTED, .name = holder->address, .listed.reason = WP_LISTED_HOLDER}));
+    WP_TRY(wp_page_reader_register(run, holder->address, page->head.sender, false));
+    if (!page->head.rules->versions_holder) {
+        return WP_OK;
+    }
+    uint32_t known = MIN(wp_page_version_link_count(event->link.version), number);
+    return wp_page_links_send(run, holder->address, ((UINT64_C(1) << known) - 1) | UINT64_C(1) << number);
+}
+
 int wp_page_on_link(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page *page = run->page;
@@ -187,7 +222,7 @@ int wp_page_on_link(struct wp_page_run *run, const struct wp_page_event *event)
         run, (struct wp_step){WP_STEP_LINKED, .name = event->link.writer, .link.tag = event->link.tag}));
     WP_TRY(wp_page_emit(run, (struct wp_page_effect){WP_DO_LINK_KEEP, .link = {*event, number}}));
     if (event->link.is_follow_up && wp_page_is_sender(page, event->link.writer)) {
-        WP_TRY(wp_page_follow_up_begin(run, event, number));
+        WP_TRY(follow_up_begin(run, event, number));
     }
     return link_spread(run, number, event->link.sent_to);
 }
@@ -303,6 +338,21 @@ int wp_page_on_link_wanted(struct wp_page_run *run, const struct wp_page_event *
     return WP_OK;
 }
 
+/* Whether everybody who was asked has declined, by the list. */
+static bool all_declined(const struct wp_page_run *run)
+{
+    const struct wp_page *page = run->page;
+    bool has_members = false;
+    for (uint32_t i = 0; i < page->list.count; i++) {
+        const struct wp_listed *listed = &page->list.people[i];
+        if (wp_page_is_listed(page, run->world, listed) && wp_page_awaits(page, run->world, listed)) {
+            return false;
+        }
+        has_members = has_members || listed->is_member;
+    }
+    return has_members || !page->addressing->has_members; /* A large team's members are not listed. */
+}
+
 /* A new phone lacks the links, so its owner is listed again. */
 int wp_page_on_listed(struct wp_page_run *run, const struct wp_page_event *event)
 {
@@ -317,7 +367,7 @@ int wp_page_on_listed(struct wp_page_run *run, const struct wp_page_event *event
         event->step.listed.reason == WP_LISTED_COVER && wp_page_is_listed(run->page, run->world, listed);
     WP_TRY(wp_page_record(run, event->step));
     if (event->step.listed.reason == WP_LISTED_EXCUSED) {
-        return wp_page_climb_decline(run, event->step.name, wp_page_all_declined(run));
+        return wp_page_climb_decline(run, event->step.name, all_declined(run));
     }
     if (has_links || event->step.listed.reason == WP_LISTED_LEFT) {
         return WP_OK;

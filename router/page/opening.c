@@ -13,7 +13,6 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "router/page/home.h"
-#include "router/page/homeless.h"
 
 [[nodiscard]] static int opening_share(struct wp_page_run *run, const char *person, bool by_delivery)
 {

@@ -13,7 +13,6 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "router/page/decision.h"
-#include "router/page/homeless.h"
 
 int wp_page_outcome_notify(struct wp_page_run *run, const char *user)
 {
@@ -195,4 +194,28 @@ int wp_page_notify_covered(struct wp_page_run *run, const char *cover)
     }
     return wp_page_receipt(
         run, run->page->head.sender, addressing->covered, wp_address_parse(cover).name, WP_OK);
+}
+
+int wp_page_reader_warn(struct wp_page_run *run, const char *reader)
+{
+    const char *addressee = wp_address_parse(run->page->head.address).name;
+    return wp_page_receipt(run, reader, WP__RECEIPT_STATE__UNOPENED, addressee, WP_OK);
+}
+
+/* The readers of the sender's own forwards are warned with the sender, who may have left the bedside to them.
+ * Only their devices know whether they were added or asked instead. */
+int wp_page_readers_warn(struct wp_page_run *run)
+{
+    const struct wp_page_list *list = &run->page->list;
+    if (!wp_page_is_homeless(run->page)) {
+        return WP_OK; /* Its status warns them. */
+    }
+    for (uint32_t i = 0; i < list->forward_count; i++) {
+        const struct wp_forward *forward = &list->forwards[i];
+        if (wp_page_is_sender(run->page, forward->forwarder) && !forward->is_taken &&
+            wp_page_list_forward(list, forward->reader) == forward) {
+            WP_TRY(wp_page_reader_warn(run, forward->reader));
+        }
+    }
+    return WP_OK;
 }

@@ -17,5 +17,9 @@
 [[nodiscard]] int wp_page_notify_covered(struct wp_page_run *run, const char *cover);
 /* Sends a step from the home to every shard that has joined. */
 [[nodiscard]] int wp_page_peers_notify(struct wp_page_run *run, struct wp_step step);
+/* The sender is being warned. So are the people to whom the sender has forwarded the page. */
+[[nodiscard]] int wp_page_readers_warn(struct wp_page_run *run);
+/* Warns one of those people. */
+[[nodiscard]] int wp_page_reader_warn(struct wp_page_run *run, const char *reader);
 
 #endif
