@@ -16,6 +16,7 @@
 #include "router/reactor/replicas/clock.h"
 #include "router/state/command.h"
 #include "router/state/paging/paging.h"
+#include "router/state/tables/mailbox.h"
 
 #define GATEWAYS_MAX 16U
 #define OFFER_MS 3000U /* A gateway renews it every second. */
