@@ -117,8 +117,8 @@ static void new_text_describe(const struct wp_chat *chat, char text[WP_LINE_SIZE
         wp_show_append(text, WP_LINE_SIZE,
             "This%s replaces the page's text. Its answers stay under the old text.", photo);
     } else {
-        wp_show_append(text, WP_LINE_SIZE,
-            "This recalls the page, and sends a new page%s without its replies.", photo);
+        wp_show_append(
+            text, WP_LINE_SIZE, "This recalls the page, and sends a new page%s without its replies.", photo);
     }
 }
 

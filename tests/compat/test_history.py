@@ -25,7 +25,7 @@ def screens(home):
 
 
 def comparable(shown, level):
-    """A page from below level 6 has its last status only on the devices that stored it. Its texts must agree."""
+    """A page from below level 6 has a status only on the devices that stored it. Its texts must agree."""
     if level >= 6:
         return shown
     return {screen: [{name: value for name, value in row.items() if name not in ("status", "work", "caution")}
@@ -33,7 +33,8 @@ def comparable(shown, level):
 
 
 def changes(left, user, home):
-    return differences(*(comparable(shown, left.release.level) for shown in (left.screens[user], screens(home))))
+    both = left.screens[user], screens(home)
+    return differences(*(comparable(shown, left.release.level) for shown in both))
 
 
 def sign_in(left, version, link):

@@ -241,12 +241,13 @@ def test_drafts_groups_roles_recalls_and_declines_of_a_home_open_whole(left):
 
 # What a page's conversion to a last status may change. Its texts and `work.open` are not among these.
 CONVERTED = {"status", "actions", "alert", "version", "forwarded_by", "handed_on", "forwards", "taken",
-             "awaiting", "hand_over", "progress", "unacknowledged", "acknowledgeable", "declinable", "to", "also",
+             "awaiting", "hand_over", "progress", "unacknowledged", "acknowledgeable", "declinable",
+             "to", "also",
              "link"}
 
 
 def lasting(shown, level):
-    """What a release has shown at a feature level, without the members that the current client works out differently."""
+    """What a release has shown at a feature level, without the members that are now derived differently."""
     changed = {"starts_urgent", "corrects", "declined", *(CONVERTED if level < 6 else ())}
     if isinstance(shown, dict):
         if shown.get("name") == "somebody else":  # The status now names that person.
@@ -411,7 +412,8 @@ def test_pages_below_stat_and_chat_settings_of_a_home_open_whole(left):
         home.start()
     assert bob.await_text("queued reply")["page_key"] == bob.await_text("bed taken")["key"]
     if left.release.level < 6:  # Ann's queued Take is only a statement, and each finishes a page alone.
-        assert bob.await_text("bed opened", lambda row: "untracked" in row["work"])["status"]["code"] == "waiting"
+        untracked = bob.await_text("bed opened", lambda row: "untracked" in row["work"])
+        assert untracked["status"]["code"] == "waiting"
         assert "finished" in cem.ask("finish", key=cem.read("bed forwarded"))["message"]["work"]
         assert "open" in bob.await_text("bed forwarded")["work"]
         return

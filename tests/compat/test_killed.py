@@ -233,7 +233,8 @@ class Killed(Pages):
         for text in each_round("stat waiting", "urgent waiting"):
             self.ann.await_status(text, "No answer: call")
         for text in each_round("stat forwarded", "urgent forwarded"):
-            self.ben.await_text(text, lambda row: ("came_back" if self.level >= 6 else "untracked") in row["work"])
+            self.ben.await_text(
+                text, lambda row: ("came_back" if self.level >= 6 else "untracked") in row["work"])
 
     def assert_queues_arrive(self):
         cluster = self.cluster
@@ -283,7 +284,7 @@ class Killed(Pages):
                 if self.level >= 6:
                     ann.await_status(text, "Done")
                 else:  # The page is no longer tracked, so its sender does not hear of the Done.
-                    # A device may learn that only from the refusal of its Done, which then has to be repeated.
+                    # A device may learn that only from the refusal of its Done, which it then repeats.
                     home.await_text(text, lambda row: "untracked" in row["work"])
                     assert "open" not in home.ask("finish", key=home.read(text))["message"]["work"]
         for text in each_round("result waiting"):

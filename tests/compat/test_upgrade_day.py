@@ -24,7 +24,7 @@ class Day:
             home.online()
 
     def finish_upgrade(self):
-        """Updates the old phones and raises the level. Every page keeps its texts, and stays open if it was."""
+        """Updates the old phones and raises the level. Pages keep their texts, and open ones stay open."""
         before = [pages_of(home) for home in self.homes]
         for home in self.homes:
             if home.version is not CURRENT:
@@ -188,7 +188,8 @@ def test_a_page_that_the_old_phone_takes_from_its_home_loses_no_text(day):
     for home in asker, answerer:
         assert page_of(home, "bed 4")["status"]["note"] == "No longer tracked"
     assert write(answerer, "bed 4", "500 ml")["continued"]
-    wait_until(lambda: any("500 ml" in row["text"] for row in asker.ask("overview")["pages"]), 60, "the answer")
+    wait_until(lambda: any("500 ml" in row["text"] for row in asker.ask("overview")["pages"]), 60,
+               "the answer")
 
 
 @pytest.mark.parametrize("lane", ["urgent", "stat"])

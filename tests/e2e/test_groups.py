@@ -63,7 +63,8 @@ def test_the_life_of_a_group(playground: Playground, people: People, tmp_path: P
 
     Person(ann.home).wardpost("send", chat, "lifts", "--announce")
     reads(dev, chat, "lifts")
-    announced = next(each for each in dev.ask("messages", chat=chat)["messages"] if each.get("text") == "lifts")
+    messages = dev.ask("messages", chat=chat)["messages"]
+    announced = next(each for each in messages if each.get("text") == "lifts")
     assert (announced["lane"], announced["announcement"], announced.get("work")) == ("urgent", True, None)
 
     # A recall reaches those who had the message, whether or not they are still members.

@@ -172,7 +172,8 @@ def test_a_team_is_asked_corrected_and_answers_in_one_step(playground: Playgroun
         nurse.shows("correction> dose missing, bed 7")
         nurse.keys("Enter")
         nurse.shows("┃ dose missing, bed 7")
-        wait_until(lambda: ben.ask("page", id=name)["page"]["text"] == "dose missing, bed 7", 30, "the correction")
+        wait_until(lambda: ben.ask("page", id=name)["page"]["text"] == "dose missing, bed 7", 30,
+                   "the correction")
         with window(ben, "") as pharmacist:
             pharmacist.shows("Needs me\n   2 dose missing, bed 7")
             pharmacist.keys("Enter")

@@ -122,7 +122,7 @@ static void own_page_retrack(struct wp_core *core, int64_t key, bool repeats_tex
     }
     for (size_t i = 0; i < waiting; i++) {
         Wp__HomeAct *first = page->acts[0];
-        memmove((void *)page->acts, (void *)(page->acts + 1), (page->n_acts - 1) * sizeof first);
+        memmove((void *)page->acts, (void *)(page->acts + 1), (page->n_acts - 1) * sizeof(Wp__HomeAct *));
         page->acts[page->n_acts - 1] = first;
     }
     wp_message_change_quietly(core, &row, page);
