@@ -215,6 +215,19 @@ static bool is_calm_hand_over(const struct wp_page *page, const struct wp_page_a
     return act->is_hand_over && (page->head.lane == WP__LANE__ROUTINE || page->status.was_taken || is_asker);
 }
 
+/* Whether a forward gives its reader an Urgent text that still has to be seen or answered. */
+static bool brings_urgent_text(const struct wp_page_status *status, const char *reader)
+{
+    const struct wp_page_part *part = wp_part_find(status, reader);
+    for (uint32_t i = 0; part && wp_page_has_level_7(status) && i < status->text_count; i++) {
+        const struct wp_page_text *text = &status->texts[i];
+        if (text->side != part->side && text->manner == WP_MANNER_URGENT && wp_text_is_pending(text)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 [[nodiscard]] static int text_send(
     struct wp_page_run *run, const struct sending *sending, struct wp_page_target person, bool had_links)
 {
@@ -232,9 +245,10 @@ static bool is_calm_hand_over(const struct wp_page *page, const struct wp_page_a
         return WP_OK;
     }
     bool is_forward = is_newcomer && deed->act.kind == WP_ACT_FORWARD;
-    call.copy.is_hand_over = is_forward && is_calm_hand_over(page, &deed->act);
+    bool is_pressing = is_forward && brings_urgent_text(&page->status, person.address);
+    call.copy.is_hand_over = is_forward && !is_pressing && is_calm_hand_over(page, &deed->act);
     /* A hand-over shares the lane of the notice about a role, so that one wake-up stands for all of it. */
-    if (call.copy.is_hand_over || (is_forward && page->head.lane != WP__LANE__ROUTINE)) {
+    if (call.copy.is_hand_over || is_pressing || (is_forward && page->head.lane != WP__LANE__ROUTINE)) {
         call.copy.lane = WP__LANE__URGENT;
     } else if (call.wakes) {
         call.copy.lane = MAX(sending->event->message->lane, wp_text_lane(page->head.lane, deed->act.manner));
