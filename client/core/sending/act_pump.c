@@ -100,7 +100,7 @@ static void text_drop(struct wp_core *core, struct attempt *attempt)
         act_end(core, attempt);
     } else {
         wp_id_make(core, id);
-        act->id = wp_lend_bytes(id, sizeof id);
+        act->id = wp_lend_bytes(wp_arena_copy(core, id, sizeof id, 0), sizeof id);
         act->manner = WP__ACT__MANNER__NO_TEXT;
         attempt->queued->text = 0;
         wp_link_wake_at(core, core->now_ms);

@@ -1775,6 +1775,6 @@ TEST_WITH(a_text_for_which_memory_has_no_room_goes_to_the_disk, set_up_small_sha
         WRITE("ann", &page, WP_MANNER_QUIET, .body_size = 15000);
         assert_int_equal(answer->verdict, VERDICT(APPLIED));
     }
-    assert_true(
-        traces->link_bytes <= 4U << 20 && traces->link_bytes + traces->detached_bytes > count * 15000);
+    assert_true(traces->link_bytes <= 4U << 20 &&
+                traces->link_bytes + traces->detached_bytes > count * UINT64_C(15000));
 }
