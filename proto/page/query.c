@@ -191,18 +191,22 @@ static bool is_addressed(const struct wp_page_status *status, const struct wp_pa
     return part->state == WP_PART_DECLINED;
 }
 
-/* The first part for which the text is meant, and which has opened it or has not. */
+/* The first part for which the text is meant, and which has opened it or has not. An asker who is present
+ * comes before one who has gone. */
 static const struct wp_page_part *addressed_find(
     const struct wp_page_status *status, uint32_t index, bool has_opened)
 {
     enum wp_side side = wp_side_other(status->texts[index].side);
+    const struct wp_page_part *found = NULL;
     for (uint32_t i = 0; i < status->part_count; i++) {
         const struct wp_page_part *part = &status->parts[i];
-        if (part->side == side && is_addressed(status, part) && (part->seen >> index & 1) == has_opened) {
-            return part;
+        bool is_better = !found || (side == WP_SIDE_ASKER && found->has_gone && !part->has_gone);
+        if (is_better && part->side == side && is_addressed(status, part) &&
+            (part->seen >> index & 1) == has_opened) {
+            found = part;
         }
     }
-    return NULL;
+    return found;
 }
 
 /* An answer may be an order, which an asker who has gone cannot carry out. */
