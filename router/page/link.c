@@ -150,11 +150,15 @@ int wp_page_links_send(struct wp_page_run *run, const char *person, uint64_t exc
 
 int wp_page_links_send_quietly(struct wp_page_run *run, const char *person, uint64_t except, Wp__Lane lane)
 {
-    const struct wp_page_list *list = &run->page->list;
-    const struct wp_page_call call = {
-        .named_ms = wp_page_list_find(list, person)->since_ms, .copy.lane = lane};
-    for (uint32_t i = 0; i < list->link_count; i++) {
-        if (!list->links[i].is_recalled && !(except >> i & 1)) {
+    const struct wp_page *page = run->page;
+    struct wp_page_call call = {
+        .named_ms = wp_page_list_find(&page->list, person)->since_ms, .copy.lane = lane};
+    for (uint32_t i = 0; i < page->list.link_count; i++) {
+        const struct wp_link *link = &page->list.links[i];
+        call.copy.is_enclosure = except >> i & 1;
+        /* A later report is a page too, whose home has to list the reader of an enclosed copy. */
+        bool lists_reader = page->head.rules->keeps_status && is_report(page, link->writer);
+        if (!link->is_recalled && (!call.copy.is_enclosure || lists_reader)) {
             WP_TRY(copy_send(run, i, person, call));
         }
     }
@@ -446,6 +450,7 @@ int wp_page_on_later_readers(struct wp_page_run *run, const struct wp_page_event
     }
     const struct wp_page_call call = {.address = page->head.address,
         .named_ms = event->people.call.named_ms,
-        .reason = WP_CALL_LATER_REPORT};
+        .reason = WP_CALL_LATER_REPORT,
+        .copy.is_enclosure = event->people.call.copy.is_enclosure};
     return wp_page_send_people(run, WP_ON_ADD_READERS, call, event->people.list);
 }

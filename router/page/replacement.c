@@ -197,6 +197,10 @@ int wp_page_on_reader_turn(struct wp_page_run *run, const struct wp_page_event *
     if (page->state == WP_PAGE_RECALLED) {
         return WP_OK;
     }
+    if (event->turn.call.copy.is_enclosure) { /* A forward has brought the text, so no notice is needed. */
+        const struct wp_step listed = {WP_STEP_LISTED, .name = person, .listed.reason = WP_LISTED_LATER};
+        return wp_page_step_send(run, page->head.address, listed);
+    }
     return wp_page_notice_offer(run, reason, WP_ON_READER_OFFERED, event->turn.call, person);
 }
 

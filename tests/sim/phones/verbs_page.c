@@ -129,13 +129,15 @@ static void page_close(const struct sim_step *step, json_t *found)
     sim_use_end(step->phone);
 }
 
-/* Whether the forward that gave this person the page was withdrawn, or was that of an earlier report. */
+/* Whether the forward that gave this person the page was withdrawn or, below level 7, was that of an earlier
+ * report. */
 static bool is_stranger(const struct sim_step *step, const json_t *found)
 {
     const struct sim_post *page = step->post->page;
     uint32_t person = sim_person_bit(step->phone->user);
     bool is_passed = json_object_get(json_object_get(found, "page"), "passed_by") != NULL;
-    return (page->dropped & person) || (is_passed && !(page->forwarded & ~page->unforwarded & person));
+    return (page->dropped & person) ||
+           (is_passed && !page->has_level_7 && !(page->forwarded & ~page->unforwarded & person));
 }
 
 /* A text on the step's page, with what its writer sees there. */
