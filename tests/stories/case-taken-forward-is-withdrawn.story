@@ -12,10 +12,11 @@ marta forwards drain to ben
 ben takes pain
 ben takes drain
 marta withdraws wrong
+  | ben's phone rings: "Urgent message"
 19:28 ana writes on pain "He is HIV positive"
   | marta's phone rings: "Urgent message"
 ana writes on drain "Thanks"
-  | ben's phone rings: "New message"
+  | ben's phone rings: "Urgent message"
 marta, ben look
   | marta: [pain] urgent from ana: "Bed 6: chest pain" | Waiting for you | 1 unread
   | marta:   urgent from ana: "He is HIV positive"

@@ -8,6 +8,7 @@ marta forwards bleed to ben as wrong
 ben takes bleed
   | ben's phone rings: "STAT message"
 10:01 marta withdraws wrong
+  | ben's phone rings: "Urgent message"
 10:02 ana triages
   | ana: waiting: [bleed] | Waiting for Marta
   | ana's phone rings: "Urgent message not answered"

@@ -392,9 +392,11 @@ struct wp_forward_recall wp_passed_recall_forward(
         row.key > thread.key) {
         end = row.key;
     }
-    forwarded_recall(core, letter, passer, thread.key, &result);
+    Wp__Letter of_forward = *letter;
+    of_forward.answer = NULL; /* It has only woken the phone. The page's sender has recalled nothing. */
+    forwarded_recall(core, &of_forward, passer, thread.key, &result);
     for (size_t i = 0; i < thread.count && thread.keys[i] < end; i++) {
-        forwarded_recall(core, letter, passer, thread.keys[i], &result);
+        forwarded_recall(core, &of_forward, passer, thread.keys[i], &result);
     }
     return result;
 }

@@ -139,6 +139,21 @@ static bool needs_confirming(struct wp_core *core, int64_t key, const Wp__HomeMe
     return is_read;
 }
 
+/* Whether the reader of this forward may be on the way to its patient. */
+static bool may_be_on_the_way(struct wp_core *core, const Wp__HomeMessage *forward, const char *reader)
+{
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    struct wp_page_status_buffer buffer;
+    if (wp_message_get(core, forward->page_key, &row, &page) != WP_OK) {
+        return false;
+    }
+    const struct wp_page_status *status = wp_home_status_get(core, page, &buffer);
+    const struct wp_page_part *part = wp_part_find(status, reader);
+    return part && wp_page_has_level_7(status) && part->side == WP_SIDE_ANSWERER &&
+           (status->lane == WP__LANE__STAT || (status->lane == WP__LANE__URGENT && part->has_taken));
+}
+
 /* Queues a recall for one person or, with NULL, for the message's team. Returns false if the queue is full.
  */
 static bool letter_queue(
@@ -181,6 +196,10 @@ static bool letter_queue(
     Wp__Answer taken = WP__ANSWER__INIT;
     bool may_be_order = message->page_key != 0 && !letter.thread;
     bool is_taken = wp_home_work_get(core, NULL, message).was_taken;
+    if (letter.thread && may_be_on_the_way(core, message, person->person)) {
+        outgoing.lane = WP__LANE__URGENT;
+        is_taken = true;
+    }
     /* Somebody may be on the way, so it wakes the phone. */
     if (is_taken || may_be_order || needs_confirming(core, key, message)) {
         letter.answer = &taken;
