@@ -333,10 +333,13 @@ int wp_page_on_act(struct wp_page_run *run, const struct wp_page_event *event)
     if (wp_page_follows_by_status(page)) {
         WP_TRY(wp_page_raise(run, (struct wp_page_event){.kind = WP_ON_HOLDER_REVIEW}));
     }
-    if (wp_page_due_ms(page) > run->world->now_ms) {
+    bool is_answered =
+        wp_page_waits_for_member(page) && page->state == WP_PAGE_UNOPENED && wp_page_is_attended(page);
+    if (!is_answered && wp_page_due_ms(page) > run->world->now_ms) {
         return WP_OK;
     }
-    return wp_page_raise(run, (struct wp_page_event){.kind = WP_ON_TIME}); /* A forward may have ended. */
+    return wp_page_raise(
+        run, (struct wp_page_event){.kind = WP_ON_TIME}); /* It or a forward may have ended. */
 }
 
 int wp_page_on_act_step(struct wp_page_run *run, const struct wp_page_event *event)
@@ -379,6 +382,7 @@ int wp_page_decision_review(struct wp_page_run *run)
 {
     const struct wp_page *page = run->page;
     uint64_t were_late = late_texts(&page->status);
+    bool was_overdue = page->status.is_overdue;
     if (wp_page_is_decided(page) && wp_page_status_due_ms(&page->status) <= run->world->now_ms) {
         WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_ACT, .act.kind = WP_ACT_TIME}));
     }
@@ -387,7 +391,13 @@ int wp_page_decision_review(struct wp_page_run *run)
         WP_TRY(wp_page_record(run, (struct wp_step){.kind = WP_STEP_FOLLOW_ENDED}));
     }
     uint64_t newly_late = late_texts(&page->status) & ~were_late;
-    if (newly_late == 0 || !page->head.rules->keeps_status) {
+    if (!page->head.rules->keeps_status) {
+        return WP_OK;
+    }
+    /* A recall has taken the STAT from its taker, whose Take had ended the escalation. */
+    if (!was_overdue && page->status.is_overdue && page->status.was_taken && wp_page_is_stat(page)) {
+        WP_TRY(wp_page_inform(run, "", WP_CALL_TAKEN_BACK, ""));
+    } else if (newly_late == 0) {
         return WP_OK;
     }
     return late_texts_report(run, newly_late);

@@ -3,7 +3,8 @@
  * follows the role to Dee at 07:00, and Ann is warned at 07:05 unless Dee has opened it.
  *
  * 1. A page that awaits opening ends when somebody opens it in their turn, or after WP_PAGE_FOLLOW_MS. Any
- *    other page ends when a person's device has it. A page that climbs needs a Take instead (climb.c).
+ *    other page ends when a person's device has it. A page that climbs needs a Take instead (climb.c),
+ *    and from level 7 a person's routine page to a team needs an answer.
  * 2. Every result of a STAT order is urgent, so unopened results would drown the last resort. A stored page
  *    goes to the next round only while an owner has yet to see it, or if the policy says so.
  * 3. An opening or delivery in a later round stands in for the owners'. */

@@ -376,8 +376,19 @@ const char *wp_page_text_missed_by(const struct wp_page *page, uint32_t index)
     return awaited->name;
 }
 
+bool wp_page_waits_for_member(const struct wp_page *page)
+{
+    return page->head.rules->keeps_status && wp_page_is_decided(page) && !page->head.from_system &&
+           page->head.lane == WP__LANE__ROUTINE && page->addressing->has_members &&
+           !wp_page_is_to_group(page);
+}
+
 bool wp_page_is_attended(const struct wp_page *page)
 {
+    const struct wp_page_status *status = &page->status;
+    if (wp_page_waits_for_member(page)) {
+        return status->has_answer || status->was_taken || !wp_side_is_open(status, WP_SIDE_ANSWERER);
+    }
     if (!page->head.climbs || WP_BUG_IS(OPENING_STOPS_CLIMB)) {
         return page->list.is_opened;
     }

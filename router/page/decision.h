@@ -44,7 +44,11 @@ bool wp_page_has_responsible(const struct wp_page *page);
 bool wp_page_step_undoes_take(const struct wp_page *page, const struct wp_step *step);
 /* Whom the text with this index still waits for, or NULL if nobody need be told of that. */
 const char *wp_page_text_missed_by(const struct wp_page *page, uint32_t index);
-/* At the home: whether a page that awaits opening has been opened or, if it climbs, taken. */
+/* Whether it is a person's routine page to a team. A member who only opens it may leave it to the next shift.
+ */
+bool wp_page_waits_for_member(const struct wp_page *page);
+/* At the home: whether a page that awaits opening has been opened; or if it climbs, taken; or if it waits for
+ * a member, answered. */
 bool wp_page_is_attended(const struct wp_page *page);
 /* Whether the page is decided, and somebody has an open part that the home will see end. */
 bool wp_page_has_open_part(const struct wp_page *page);

@@ -5,7 +5,7 @@
  * 1. The shard of the team or role signals each change to the shards of the people concerned.
  * 2. A new team or role does not get the pages of a removed team or role with the same name.
  * 3. An overdue STAT that is older than wp_page_world.ring_ms rings for nobody new.
- * 4. A page below STAT follows its own address while nobody has opened it, for WP_PAGE_FOLLOW_MS. The new
+ * 4. A page below STAT follows its own address until it is attended, for WP_PAGE_FOLLOW_MS. The new
  *    people get it as a notice with the text, because the sender must get no second final receipt.
  * 5. A person's decided page follows its role for as long as the status says so, even if it was opened.
  * 6. From level 7, the home learns who has left a covering team, even after the page has ended (people.c). */

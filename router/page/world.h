@@ -54,6 +54,7 @@ enum wp_call_reason : uint8_t {
     WP_CALL_AFTER_END,        /* The page has ended, and its status asks the role's new holder. */
     WP_CALL_EARLIER_TAKER,    /* As WP_CALL_LATER_REPORT, and a correction is owed to them as takers. */
     WP_CALL_EARLIER_OPENER,   /* The same for people who have only opened the earlier report. */
+    WP_CALL_TAKEN_BACK, /* Nobody has taken a STAT since the recall of a forward left it without a taker. */
     WP_CALL_REASONS
 };
 

@@ -658,6 +658,11 @@ int wp_notice_inform(struct wp_machine *machine, const struct wp_page_head *page
             "signed out or has no usable device, and so cannot be warned. Call %s.",
             page->sender, addressee_describe(page), clock, page->climbs ? "taken" : "opened",
             addressee_describe(page));
+    } else if (call->reason == WP_CALL_TAKEN_BACK) {
+        snprintf(message.text, sizeof message.text,
+            "Automatic notice: a STAT from %s to %s, sent at %s, was forwarded and then withdrawn from the "
+            "colleague who had taken it. Nobody has taken it since. Call %s.",
+            page->sender, addressee_describe(page), clock, addressee_describe(page));
     } else if (call->reason == WP_CALL_STRANDED) {
         snprintf(message.text, sizeof message.text,
             "Automatic notice: %s has no usable device now, and never opened one or more urgent pages from "
