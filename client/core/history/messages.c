@@ -40,7 +40,7 @@
 #define DAY_MS (24ull * 3600 * 1000)
 #define RECENT_SCANNED_MAX 5000U
 #define LATE_ROUTINE_MS (5ull * 60 * 1000)
-#define LATE_URGENT_MS (60ull * 1000) /* Also for STAT. */
+#define LATE_URGENT_MS (60ull * 1000)  /* Also for STAT. */
 #define TIDY_COUNT 500u
 #define TIDY_PHOTO 20u /* In a batch, a photo counts as this many messages: its pages are overwritten. */
 #define PEOPLE_STEP 256u
@@ -142,12 +142,10 @@ struct wp_scan wp_chat_scan(struct wp_core *core, const char *chat)
         .group = wp_store_group(core->store, WP_TABLE_MESSAGES, chat)};
 }
 
-bool wp_message_next(
-    struct wp_core *core, struct wp_scan *scan, struct wp_row *ret_row, Wp__HomeMessage **ret_message)
+bool wp_message_next(struct wp_core *core, struct wp_scan *scan, struct wp_row *ret_row, Wp__HomeMessage **ret_message)
 {
     return wp_store_next(core->store, scan, ret_row) == WP_OK &&
-           wp_row_head(core, ret_row, &wp__home_message__descriptor, (ProtobufCMessage **)ret_message) ==
-               WP_OK;
+           wp_row_head(core, ret_row, &wp__home_message__descriptor, (ProtobufCMessage **)ret_message) == WP_OK;
 }
 
 bool wp_message_is_reply(struct wp_core *core, const Wp__HomeMessage *message)
@@ -214,8 +212,7 @@ int wp_message_alias_add(struct wp_core *core, int64_t key, struct wp_slice id, 
     return wp_message_alias_put(core, key, core->identity.user, id, person);
 }
 
-int wp_message_alias_put(
-    struct wp_core *core, int64_t key, const char *from, struct wp_slice id, const char *person)
+int wp_message_alias_put(struct wp_core *core, int64_t key, const char *from, struct wp_slice id, const char *person)
 {
     Wp__HomePerson whom = WP__HOME_PERSON__INIT;
     struct wp_row row = {.group = key, .time_ms = core->now_ms, .has_mark = true};
@@ -241,14 +238,12 @@ static int named_find(struct wp_core *core, enum wp_table table, struct wp_slice
         WP_TRY(wp_store_next(core->store, &scan, &row));
         if (table == WP_TABLE_CONTACTS) {
             Wp__HomeContact *contact = wp__home_contact__unpack(NULL, row.head.size, row.head.data);
-            error = contact ? wp_message_find(core, contact->name, id, ret_row, ret_message, alias)
-                            : WP_E_CORRUPT;
+            error = contact ? wp_message_find(core, contact->name, id, ret_row, ret_message, alias) : WP_E_CORRUPT;
             wp__home_contact__free_unpacked(contact, NULL);
         } else {
             Wp__HomeChat *chat = wp__home_chat__unpack(NULL, row.head.size, row.head.data);
-            error =
-                chat ? wp_message_find(core, wp_address_of_chat(chat->chat), id, ret_row, ret_message, alias)
-                     : WP_E_CORRUPT;
+            error = chat ? wp_message_find(core, wp_address_of_chat(chat->chat), id, ret_row, ret_message, alias)
+                         : WP_E_CORRUPT;
             wp__home_chat__free_unpacked(chat, NULL);
         }
     }
@@ -256,8 +251,7 @@ static int named_find(struct wp_core *core, enum wp_table table, struct wp_slice
 }
 
 /* An integration that writes only to teams is neither a contact nor a conversation. */
-static int recent_find(
-    struct wp_core *core, struct wp_slice id, struct wp_row *ret_row, Wp__HomeMessage **ret_message)
+static int recent_find(struct wp_core *core, struct wp_slice id, struct wp_row *ret_row, Wp__HomeMessage **ret_message)
 {
     struct wp_scan scan = {.table = WP_TABLE_MESSAGES, .down = true};
     for (unsigned i = 0; i < RECENT_SCANNED_MAX; i++) {
@@ -272,8 +266,7 @@ static int recent_find(
     return WP_E_NOT_FOUND;
 }
 
-int wp_message_find_any(
-    struct wp_core *core, struct wp_slice id, struct wp_row *ret_row, Wp__HomeMessage **ret_message)
+int wp_message_find_any(struct wp_core *core, struct wp_slice id, struct wp_row *ret_row, Wp__HomeMessage **ret_message)
 {
     char alias[WP_NAME_SIZE_MAX + 1];
     int error = wp_message_find(core, core->identity.user, id, ret_row, ret_message, alias);
@@ -310,8 +303,8 @@ Wp__RecallOutcome wp_message_recall_outcome(const struct wp_row *row, const Wp__
 {
     bool answered = message->stat && (message->stat->acknowledged_here || message->stat->declined_ms);
     bool shown = wp_row_was_opened(row, message) || message->offered || message->exposed;
-    /* A copy that the device made by itself shows nothing to its user. But a sender that does not sign is too
-     * old to learn of copies in another way. */
+    /* A copy that the device made by itself shows nothing to its user. But a sender that does not sign is too old
+     * to learn of copies in another way. */
     for (size_t i = 0; i < message->n_copies; i++) {
         shown = shown || message->copies[i]->reply != 0 || !message->original;
     }
@@ -597,9 +590,8 @@ static json_t *quote_json(struct wp_core *core, const Wp__Reference *quote)
     const struct {
         const char *name;
         bool is_set;
-    } flags[] = {{"mine", quoted->mine}, {"cut", excerpt.size < row.body.size},
-        {"photo", quoted->photo != NULL}, {"recalled", quoted->recall != NULL},
-        {"withdrawn", quoted->stat && quoted->stat->withdrawn},
+    } flags[] = {{"mine", quoted->mine}, {"cut", excerpt.size < row.body.size}, {"photo", quoted->photo != NULL},
+        {"recalled", quoted->recall != NULL}, {"withdrawn", quoted->stat && quoted->stat->withdrawn},
         {"unauthenticated", wp_message_unauthenticated(core, quoted)}};
     for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++) {
         if (flags[i].is_set) {
@@ -635,8 +627,7 @@ static void corrections_json_add(struct wp_core *core, const Wp__HomeMessage *me
     wp_scope_end(core, outer);
 }
 
-/* Whether the message is, or is on, an open page that this user answers. A thumbs-up would neither ring nor
- * finish it. */
+/* Whether the message is, or is on, an open page that this user answers. A thumbs-up would neither ring nor finish it. */
 static bool is_to_be_answered(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message)
 {
     if (message->page_key == 0) {
@@ -689,8 +680,7 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
         return NULL;
     }
     times_add(message, out);
-    if (message->overtaken_by && !message->recall && !message->passed_by[0] &&
-        (unsigned)message->overtaken_lane <= WP__LANE__STAT) {
+    if (message->overtaken_by && !message->recall && !message->passed_by[0] && (unsigned)message->overtaken_lane <= WP__LANE__STAT) {
         json_object_set_new(out, "overtaken", json_string(lanes[message->overtaken_lane]));
         if (message->overtaken_elsewhere) {
             json_object_set_new(out, "overtaken_elsewhere", json_true());
@@ -835,8 +825,7 @@ int wp_message_purge(struct wp_core *core, int64_t key, const char *chat)
 int wp_message_delete(struct wp_core *core, int64_t key, const char *chat)
 {
     WP_TRY(wp_message_purge(core, key, chat));
-    return wp_effect_tell(
-        core, 0, json_pack("{s:s, s:s, s:I}", "event", "remove", "chat", chat, "key", (json_int_t)key));
+    return wp_effect_tell(core, 0, json_pack("{s:s, s:s, s:I}", "event", "remove", "chat", chat, "key", (json_int_t)key));
 }
 
 int wp_chat_delete(struct wp_core *core, const char *chat, int64_t kept, int64_t *ret_left)
@@ -851,8 +840,7 @@ int wp_chat_delete(struct wp_core *core, const char *chat, int64_t kept, int64_t
     int64_t place = row.key;
     while (!error && deleted < TIDY_COUNT) {
         error = wp_store_next(core->store, &scan, &row);
-        if (!error && row.state != WP__HOME_STATE__HOME_WAITING && !wp_acts_wait_for(core, row.key) &&
-            (kept == 0 || row.key < kept)) {
+        if (!error && row.state != WP__HOME_STATE__HOME_WAITING && !wp_acts_wait_for(core, row.key) && (kept == 0 || row.key < kept)) {
             int64_t key = row.key;
             error = wp_store_delete(core->store, WP_TABLE_MESSAGES, key);
             error = error ? error : sent_delete(core, key);

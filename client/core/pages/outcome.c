@@ -163,8 +163,7 @@ static bool report_set(struct wp_core *core, struct wp_row *row, Wp__HomeMessage
     if (state != WP__HOME_STATE__HOME_SENT) {
         return outcome_set(core, row, message, room, person, state, error, time_ms);
     }
-    /* With shared phones, whoever has handed a page over has usually signed out. Nobody needs to call them.
-     */
+    /* With shared phones, whoever has handed a page over has usually signed out. Nobody needs to call them. */
     if (error == WP_E_LOCKED && core->policy.shift_hours > 0 && has_left_page(core, row, message, person)) {
         error = WP_OK;
     }
@@ -259,8 +258,8 @@ static bool recall_again(struct wp_core *core, Wp__HomeMessage *message, const c
     return true;
 }
 
-static int resend_queue(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message,
-    const char *person, size_t *room, bool if_unread)
+static int resend_queue(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, const char *person,
+    size_t *room, bool if_unread)
 {
     struct wp_address to = wp_message_address(message);
     bool is_fixed = to.kind == WP_ADDRESS_USER || to.kind == WP_ADDRESS_NONE;
@@ -350,8 +349,8 @@ void wp_message_resent(struct wp_core *core, const Wp__Letter *copy)
 }
 
 /* Tells a sender, or the own devices, which messages of `from` were read. */
-static int marks_send(struct wp_core *core, const char *to, const char *from, ProtobufCBinaryData *ids,
-    size_t count, bool skipped)
+static int marks_send(
+    struct wp_core *core, const char *to, const char *from, ProtobufCBinaryData *ids, size_t count, bool skipped)
 {
     Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
     Wp__Letter letter = WP__LETTER__INIT;
@@ -568,7 +567,8 @@ static bool page_follow(
     Wp__HomeState state = wp_outcome_of(row, message, person);
     bool is_new = state == WP__HOME_STATE__HOME_WAITING ||
                   (kind == WP_ADDRESS_ROLE && state == WP__HOME_STATE__HOME_SENT);
-    if (!is_new || (kind != WP_ADDRESS_ROLE && kind != WP_ADDRESS_TEAM) || !wp_message_is_page(message)) {
+    if (!is_new || (kind != WP_ADDRESS_ROLE && kind != WP_ADDRESS_TEAM) ||
+        !wp_message_is_page(message)) {
         return false;
     }
     struct wp_work work;

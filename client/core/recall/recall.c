@@ -581,11 +581,15 @@ int wp_recall_close_request(struct wp_core *core, struct wp_request *request)
 }
 
 [[nodiscard]] static int recall_check(
-    struct wp_core *core, struct wp_request *request, const Wp__HomeMessage *text)
+    struct wp_core *core, struct wp_request *request, const Wp__HomeMessage *text, bool was_refused)
 {
     struct wp_row row;
     Wp__HomeMessage *page;
     struct wp_page_status_buffer buffer;
+    if (wp_message_is_correction(text) && !was_refused) {
+        return WP_REFUSE(
+            request, WP_E_INVALID, "a correction cannot be recalled; correct the page again, or recall it");
+    }
     if (wp_message_get(core, text->page_key, &row, &page) != WP_OK) {
         return WP_OK;
     }
@@ -593,9 +597,6 @@ int wp_recall_close_request(struct wp_core *core, struct wp_request *request)
     uint32_t index = wp_text_index(&buffer.status, wp_text_tag(wp_message_reference(text).id.data));
     if (index == buffer.status.text_count || wp_text_can_be_recalled(&buffer.status, index)) {
         return WP_OK;
-    }
-    if (buffer.texts[index].manner == WP_MANNER_CORRECTION) {
-        return WP_REFUSE(request, WP_E_INVALID, "a correction cannot be withdrawn; correct the page again");
     }
     return WP_REFUSE(
         request, WP_E_INVALID, "the page has been passed on, so this forward cannot be withdrawn");
@@ -607,12 +608,8 @@ int wp_recall_request(struct wp_core *core, struct wp_request *request)
     Wp__HomeMessage *message;
     WP_TRY(own_get(core, request, &row, &message));
     bool is_new = !message->recall;
-    if (is_new && wp_message_is_correction(message) && row.state != WP__HOME_STATE__HOME_REFUSED) {
-        return WP_REFUSE(
-            request, WP_E_INVALID, "a correction cannot be recalled; correct the page again, or recall it");
-    }
     if (is_new) {
-        WP_TRY(recall_check(core, request, message));
+        WP_TRY(recall_check(core, request, message, row.state == WP__HOME_STATE__HOME_REFUSED));
         WP_TRY(recall_begin(core, request, &row, message));
     }
     if (!wp_json_is(request->in, "do", "correct")) { /* A correction leaves the follow-ups standing. */

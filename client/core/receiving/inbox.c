@@ -227,15 +227,13 @@ static void direct_recorded(
 
 static void text_take(struct wp_core *core, const struct incoming *in, const Wp__Letter *letter);
 
-/* History has a recall in the place of its message. If the user had read that, it is rebuilt without its
- * text, so that it has its replies and answers, and the user learns that a page which they took no longer
- * stands. */
+/* History has a recall in the place of its message. If the user had read that, it is rebuilt without its text, so
+ * that it has its replies and answers, and the user learns that a page which they took no longer stands. */
 static void outline_take(struct wp_core *core, const struct incoming *recall, const Wp__Letter *letter)
 {
     const struct wp_slice id = wp_binary_slice(letter->id);
     if (!core->is_replaying || !letter->outline || letter->outline->recall || id.size != WP_UUID_SIZE ||
-        (unsigned)letter->outline->lane > WP__LANE__STAT ||
-        wp_order_arrival(core, READ_EARLIER, id) == WP_ARRIVAL_NONE ||
+        (unsigned)letter->outline->lane > WP__LANE__STAT || wp_order_arrival(core, READ_EARLIER, id) == WP_ARRIVAL_NONE ||
         wp_order_arrival(core, recall->sender, id) != WP_ARRIVAL_NONE) {
         return;
     }
@@ -408,11 +406,8 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     if (is_new && is_strong) {
         wp_replaced_page_end(core, letter, key, &message);
     }
-    bool follows_role =
-        message.thread && message.thread->page && wp_address_parse(message.addressed).kind == WP_ADDRESS_ROLE;
-    if (is_new && !in->linked && message.lacks_page &&
-        (wp_message_is_listed(&message) || follows_role ||
-            wp_message_is_follow_up(&message))) { /* A resend brings the page. */
+    bool follows_role = message.thread && message.thread->page && wp_address_parse(message.addressed).kind == WP_ADDRESS_ROLE;
+    if (is_new && !in->linked && message.lacks_page && (wp_message_is_listed(&message) || follows_role || wp_message_is_follow_up(&message))) { /* A resend brings the page. */
         resend_ask(core, in->sender, message.id, "");
     }
     wp_role_service_tell(core, &message);
@@ -428,8 +423,7 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
         if (is_new && !wp_message_unauthenticated(core, &message)) {
             wp_notices_replace(core, key);
         }
-    } else if (in->sealing != WP__SEALING__DEVICE || in->linked ||
-               wp_message_is_page(&message)) { /* It may have ended already. */
+    } else if (in->sealing != WP__SEALING__DEVICE || in->linked || wp_message_is_page(&message)) { /* It may have ended already. */
         wp_stat_catch_up(core, key, wp_binary_slice(message.id));
     }
 }
@@ -550,12 +544,9 @@ static void unproven_read_take(struct wp_core *core, const Wp__Letter *letter)
         Wp__HomeMessage *message;
         char person[WP_NAME_SIZE_MAX + 1];
         struct wp_slice id = wp_binary_slice(letter->read_unproven[i]);
-        if (id.size == WP_UUID_SIZE &&
-            wp_message_find(core, letter->to, id, &row, &message, person) == WP_OK &&
-            row.state == WP__HOME_STATE__HOME_NEW &&
-            (message->lost || wp_message_unauthenticated(core, message) ||
-                (core->is_replaying &&
-                    message->lacks_page))) { /* replay_review.c has shown a notice in its place. */
+        if (id.size == WP_UUID_SIZE && wp_message_find(core, letter->to, id, &row, &message, person) == WP_OK &&
+            row.state == WP__HOME_STATE__HOME_NEW && (message->lost || wp_message_unauthenticated(core, message) ||
+                (core->is_replaying && message->lacks_page))) { /* replay_review.c has shown a notice in its place. */
             seen_elsewhere(core, &row, message);
         }
     }
@@ -629,8 +620,7 @@ static void confirm_take(struct wp_core *core, const struct incoming *in, const 
         /* A role's new holder can be faster than the notice that names them. */
         bool may_hold = message->thread && wp_message_address(message).kind == WP_ADDRESS_ROLE &&
                         wp_message_plans_for(message, in->sender);
-        if ((may_hold || wp_message_had(message, in->sender)) &&
-            strcmp(message->from_device, core->identity.device) == 0) {
+        if ((may_hold || wp_message_had(message, in->sender)) && strcmp(message->from_device, core->identity.device) == 0) {
             size_t room = 0;
             (void)wp_message_again(core, &row, message, in->sender, &room);
         }
@@ -649,8 +639,8 @@ static void unreadable_take(struct wp_core *core, struct incoming *in)
     session_mend(core, in);
 }
 
-/* A message that only a removed device could decrypt, and that nobody will resend unasked: an integration's,
- * or one in the history. It has not arrived, so it can still be sent under the same id. */
+/* A message that only a removed device could decrypt, and that nobody will resend unasked: an integration's, or
+ * one in the history. It has not arrived, so it can still be sent under the same id. */
 static void lost_take(struct wp_core *core, struct incoming *in)
 {
     char text[2 * WP_NAME_SIZE_MAX + 160];
@@ -797,8 +787,7 @@ static bool link_take(struct wp_core *core, const struct wp_connection_message *
 
 void wp_inbox_take(struct wp_core *core, const struct wp_connection_message *message)
 {
-    struct incoming in = {
-        .message = message, .id = wp_slice(message->id, WP_UUID_SIZE), .lane = message->lane};
+    struct incoming in = {.message = message, .id = wp_slice(message->id, WP_UUID_SIZE), .lane = message->lane};
     wp_effect_acknowledge(core, message->packet_id);
     if (!message->has_id || !name_take(message->sender, in.sender) ||
         !name_take(message->sender_device, in.device) ||
@@ -818,8 +807,7 @@ void wp_inbox_take(struct wp_core *core, const struct wp_connection_message *mes
         direct_recorded(core, in.sender, in.id, message->accepted_ms);
         return;
     }
-    if (earlier == WP_ARRIVAL_NONE &&
-        (wp_unreached_mark(core, message) || wp_following_absorb(core, message))) {
+    if (earlier == WP_ARRIVAL_NONE && (wp_unreached_mark(core, message) || wp_following_absorb(core, message))) {
         wp_order_arrived(core, in.sender, in.id, in.sealing);
         return;
     }

@@ -86,8 +86,7 @@ static int send_read(struct wp_core *core, struct wp_request *request, Wp__HomeO
     const char *lane = json_string_value(json_object_get(request->in, "lane"));
     if (json_object_get(request->in, "people")) {
         if (to || team) {
-            return WP_REFUSE(
-                request, WP_E_INVALID, "%s", "\"people\" takes the place of \"to\" and \"team\"");
+            return WP_REFUSE(request, WP_E_INVALID, "%s", "\"people\" takes the place of \"to\" and \"team\"");
         }
         to = "";
     } else if (!to == !team || !wp_address_valid(team ? team : wp_address_skip_sigil(to, WP_ADDRESS_ROLE))) {
@@ -120,8 +119,9 @@ static int send_read(struct wp_core *core, struct wp_request *request, Wp__HomeO
 }
 
 /* Decodes and checks the member "photo", if there is one. */
-static int photo_read(struct wp_core *core, struct wp_request *request, const json_t *photo,
-    struct wp_slice *ret_jpeg, Wp__HomePhoto **ret_photo)
+static int photo_read(
+    struct wp_core *core, struct wp_request *request, const json_t *photo, struct wp_slice *ret_jpeg,
+    Wp__HomePhoto **ret_photo)
 {
     size_t length = json_string_length(photo), size = 0;
     if (!photo || json_is_null(photo)) {
@@ -239,8 +239,7 @@ static int message_send(struct wp_core *core, struct wp_request *request)
 
 /* Runs `send` with the members that `read` makes of the request, if it makes any. */
 static int send_as(struct wp_core *core, struct wp_request *request,
-    int (*read)(struct wp_core *, struct wp_request *, json_t **),
-    int (*send)(struct wp_core *, struct wp_request *))
+    int (*read)(struct wp_core *, struct wp_request *, json_t **), int (*send)(struct wp_core *, struct wp_request *))
 {
     json_t *in = request->in, *members = NULL;
     WP_TRY(read(core, request, &members));
@@ -303,8 +302,8 @@ static int sequel_send(struct wp_core *core, const json_t *in, const json_t *fir
     if (page) {
         sequel.in = json_pack("{s:O, s:O, s:b}", "photo", photo, "page", page, "quiet", true);
     } else {
-        sequel.in = json_pack("{s:O, s:O*, s:O*, s:O*}", "photo", photo, "to", json_object_get(in, "to"),
-            "team", json_object_get(in, "team"), "also", json_object_get(in, "also"));
+        sequel.in = json_pack("{s:O, s:O*, s:O*, s:O*}", "photo", photo, "to", json_object_get(in, "to"), "team",
+            json_object_get(in, "team"), "also", json_object_get(in, "also"));
     }
     json_object_set(sequel.in, "ttl", json_object_get(in, "ttl"));
     wp_arena_reset(&core->arena);
@@ -320,8 +319,8 @@ static int do_send_all(struct wp_core *core, struct wp_request *request)
     const json_t *more = json_object_get(request->in, "more_photos");
     if (more && (!json_is_array(more) || json_array_size(more) >= WP_DRAFT_PHOTOS_MAX ||
                     json_object_get(request->in, "people"))) {
-        return WP_REFUSE(request, WP_E_INVALID,
-            "\"more_photos\" must list at most %u photos, without \"people\"", WP_DRAFT_PHOTOS_MAX - 1);
+        return WP_REFUSE(request, WP_E_INVALID, "\"more_photos\" must list at most %u photos, without \"people\"",
+            WP_DRAFT_PHOTOS_MAX - 1);
     }
     for (size_t i = 0; i < json_array_size(more); i++) {
         struct wp_slice jpeg;
@@ -554,8 +553,7 @@ static bool lane_unread(struct wp_core *core, int64_t group, Wp__Lane lane, int6
 static json_t *chat_json(struct wp_core *core, const Wp__HomeChat *chat, int64_t last, const json_t *in_pages)
 {
     int64_t group = wp_store_group(core->store, WP_TABLE_MESSAGES, chat->chat);
-    int64_t unread =
-        wp_messages_unread(core, &group) - json_integer_value(json_object_get(in_pages, chat->chat));
+    int64_t unread = wp_messages_unread(core, &group) - json_integer_value(json_object_get(in_pages, chat->chat));
     bool has_lanes = unread > 0 && !in_pages;
     json_t *out = json_pack("{s:s, s:I}", "chat", chat->chat, "unread", (json_int_t)unread);
     /* This copy of the name outlasts a reset of the arena. */
@@ -645,8 +643,7 @@ static int chats_list(struct wp_core *core, struct wp_request *request, const js
             }
             chats = more;
         }
-        chats[count] =
-            chat_json(core, head, in_pages ? wp_chat_last_plain(core, &row, head) : row.group, in_pages);
+        chats[count] = chat_json(core, head, in_pages ? wp_chat_last_plain(core, &row, head) : row.group, in_pages);
         count += chats[count] != NULL;
     }
     json_t *list = json_array();
@@ -757,10 +754,8 @@ static int do_read(struct wp_core *core, struct wp_request *request)
     bool more = false;
     struct wp_row row;
     const json_t *keys = json_object_get(request->in, "keys");
-    if (keys &&
-        (!json_is_array(keys) || json_array_size(keys) > COUNT_MAX || scan.from != 0 || until != INT64_MAX)) {
-        return WP_REFUSE(
-            request, WP_E_INVALID, "\"keys\" must list at most %d messages, without a range", COUNT_MAX);
+    if (keys && (!json_is_array(keys) || json_array_size(keys) > COUNT_MAX || scan.from != 0 || until != INT64_MAX)) {
+        return WP_REFUSE(request, WP_E_INVALID, "\"keys\" must list at most %d messages, without a range", COUNT_MAX);
     }
     const json_t *skipped = json_object_get(request->in, "skipped");
     bool is_skipped = json_is_true(skipped);

@@ -289,8 +289,8 @@ static int entry_refuse(struct wp_core *core, struct wp_outgoing *entry, int err
     /* The next device must not believe that the page was never written, or that a forward has arrived. */
     bool stays_on_page = /* A reply that a system cannot read is still for its page's people. */
         !failed && error == WP_E_PLAIN && letter->thread && letter->thread->is_chosen;
-    if (!failed && (core->policy.history_hours > 0 || stays_on_page) && outgoing->message &&
-        !outgoing->replay && !wp_parts_reached(outgoing, NULL)) {
+    if (!failed && (core->policy.history_hours > 0 || stays_on_page) && outgoing->message && !outgoing->replay &&
+        !wp_parts_reached(outgoing, NULL)) {
         return copy_send(core, outgoing, letter, error);
     }
     /* Of a large team some have it already: the person's other devices show that. */
@@ -625,8 +625,8 @@ static bool entry_try(struct wp_core *core, struct wp_outgoing *entry, bool *ret
     }
     bool recalls_plain =
         entry->recalls && !entry->to_team && recipients.count > 0 && recipients.contacts[0]->plain;
-    if (!recipients.persons &&
-        (letter->kind != WP__LETTER__KIND__TEXT || letter->welcome || outgoing->passes) && !recalls_plain) {
+    if (!recipients.persons && (letter->kind != WP__LETTER__KIND__TEXT || letter->welcome || outgoing->passes) &&
+        !recalls_plain) {
         *ret_removed = wp_outbox_remove(core, entry) == WP_OK; /* programs do not care */
         return false;
     }

@@ -245,7 +245,7 @@ struct wp_core {
     bool up;
     bool is_upgrading; /* Stored messages are being filed (page_upgrade.h). */
     bool is_replaying; /* The delivery at hand is history, and `now_ms` is its time (replay.h). */
-    int failed;        /* the transaction is to be given up */
+    int failed; /* the transaction is to be given up */
     struct wp_core_effect *effects;
     uint32_t effect_count, effect_capacity;
     struct wp_outgoing *outgoing; /* replays, last added first; then the rest in the order of their keys */
@@ -311,8 +311,7 @@ int wp_row_save(struct wp_core *core, enum wp_table table, struct wp_row *row, c
 int wp_row_head(struct wp_core *core, const struct wp_row *row, const ProtobufCMessageDescriptor *descriptor,
     ProtobufCMessage **ret_head);
 /* Gives the core an empty arena until wp_scope_end, which frees it. A loop over messages that others have
- * written needs this, or they could fill the arena and fail every turn. What was allocated before stays
- * valid. */
+ * written needs this, or they could fill the arena and fail every turn. What was allocated before stays valid. */
 struct wp_arena wp_scope_begin(struct wp_core *core);
 void wp_scope_end(struct wp_core *core, struct wp_arena outer);
 /* Lowers the arena's limit to what a sound message of this size needs when it is decoded. Returns the limit

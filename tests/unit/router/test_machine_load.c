@@ -415,8 +415,8 @@ static void test_missing_row_is_noticed_at_a_start(void **state)
     uint32_t tried = 0;
     for (uint32_t i = 0; i < keys.count; i++) {
         uint8_t tag = keys.list[i].data[4];
-        if (tag != WP_KEY_USER && tag != WP_KEY_MAILBOX && tag != WP_KEY_INDEX &&
-            tag != WP_KEY_SHARED_INDEX && tag != WP_KEY_PACK_INDEX) {
+        if (tag != WP_KEY_USER && tag != WP_KEY_MAILBOX && tag != WP_KEY_INDEX && tag != WP_KEY_SHARED_INDEX &&
+            tag != WP_KEY_PACK_INDEX) {
             continue; /* these are counted somewhere else; of the others any number may be there */
         }
         struct wp_store *image = wp_sim_crash(f.store, 1);
@@ -558,7 +558,8 @@ static void test_same_machine_on_rocksdb(void **state)
     assert_int_equal(fixture_hash(&rocks), fixture_hash(&sim));
 
     sim.time_ms = rocks.time_ms += 8ull * DAY_MS;
-    assert_int_equal(fixture_expire_now(&sim, 100)->expire.expired, 14); /* one of fifteen was acknowledged */
+    assert_int_equal(
+        fixture_expire_now(&sim, 100)->expire.expired, 14); /* one of fifteen was acknowledged */
     assert_int_equal(fixture_expire_now(&rocks, 100)->expire.expired, 14);
     assert_int_equal(fixture_hash(&rocks), fixture_hash(&sim));
     assert_int_equal(fixture_rows(&rocks, WP_KEY_MESSAGE) + fixture_rows(&rocks, WP_KEY_BODY), 0);
