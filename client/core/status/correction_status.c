@@ -32,7 +32,7 @@ bool wp_correction_is_silent(
         return false;
     }
     if (part->state == WP_PART_RELIEVED || part->state == WP_PART_DECLINED) {
-        return true;
+        return !was_shown || wp_correction_ring_get(status, core->identity.user) == WP_CORRECTION_SILENT;
     }
     return !was_shown && !part->has_taken;
 }
