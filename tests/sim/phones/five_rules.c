@@ -161,6 +161,19 @@ static void question_judge(const struct sim_views *views, const struct sim_post 
     }
 }
 
+/* Who has said Can't, or was to get the part of somebody who has. Such a forward lapses with that part. */
+static uint32_t lapsed_of(const struct sim_post *page)
+{
+    uint32_t people = page->decliners;
+    for (const struct sim_post *post = page; post; post = sim_post_next(post)) {
+        if (post->page == page && post->kind == SIM_POST_FORWARD && post->is_own_part &&
+            (sim_person_bit(post->writer) & people)) {
+            people |= sim_person_bit(post->to) & ~page->takers;
+        }
+    }
+    return people;
+}
+
 /* Rule 3. */
 static void forward_judge(
     const struct sim_views *views, const struct sim_post *forward, bool deadlines_passed)
@@ -168,7 +181,7 @@ static void forward_judge(
     const struct sim_post *page = views->page;
     uint32_t writer = sim_person_bit(forward->writer);
     uint32_t others = (page->takers | (writers_of(page) & page->forwarded)) & ~writer;
-    bool may_have_ended = others || page->finishers || (page->decliners & writer);
+    bool may_have_ended = others || page->finishers || (lapsed_of(page) & writer);
     bool may_follow_role = page->to[0] == '%' && !forward->is_askers && !(sim_members(page->to) & writer);
     if (may_have_ended || may_follow_role || !are_steady(views, writer)) {
         return;
