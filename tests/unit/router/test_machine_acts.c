@@ -1415,23 +1415,29 @@ TEST(a_page_with_an_open_part_is_kept_for_seven_days)
     assert_int_equal(fixture_rows(&f, WP_KEY_ACT), 0);
 }
 
-TEST(an_operator_sees_the_acts)
+static const char *steps_of(const struct sent *page)
 {
-    const struct sent page = taken_page(URGENT);
-    ACT("bob", &page, WP_ACT_DONE, WP_MANNER_NORMAL);
-    ACT("ann", &page, WP_ACT_THANK);
+    static char text[256];
     struct admin_trace_query query = {.has_id = true, .limit = 1};
-    memcpy(query.id, page.id, WP_UUID_SIZE);
+    memcpy(query.id, page->id, WP_UUID_SIZE);
     json_t *found = admin_trace_query_run(f.machine, &query);
     const json_t *steps = json_object_get(found, "steps");
-    char text[256];
     size_t used = 0;
     for (size_t i = 0; i < json_array_size(steps); i++) {
         const json_t *name = json_object_get(json_array_get(steps, i), "step");
         used += (size_t)snprintf(text + used, sizeof text - used, "%s ", json_string_value(name));
     }
     json_decref(found);
-    assert_string_equal(text, "accepted taken opened also-acknowledged delivered linked done thanked ");
+    return text;
+}
+
+TEST(an_operator_sees_the_acts)
+{
+    const struct sent page = taken_page(URGENT);
+    ACT("bob", &page, WP_ACT_DONE, WP_MANNER_NORMAL);
+    ACT("ann", &page, WP_ACT_THANK);
+    assert_string_equal(
+        steps_of(&page), "accepted taken opened also-acknowledged delivered linked done thanked ");
 }
 
 static void listed_state_check(const struct sent *page, const char *text)
@@ -1647,6 +1653,10 @@ TEST(a_stats_correction_rings_and_telephones_its_taker_until_she_opens_it)
     assert_true(is_rung("bob") && is_telephoned("bob"));
     ACT("bob", &page, WP_ACT_OPEN);
     assert_false(is_rung("bob") || is_telephoned("bob"));
+    const char *steps = strstr(steps_of(&page), "corrected ");
+    assert_non_null(steps);
+    assert_non_null(strstr(steps, "correction-ringing "));
+    assert_non_null(strstr(steps, "correction-ringing-ended "));
 }
 
 TEST(a_take_of_the_earlier_heading_begins_the_ringing_and_a_recall_ends_it)
