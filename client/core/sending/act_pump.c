@@ -604,6 +604,9 @@ static void answer_take(
     } else if (event->error == WP_E_NOT_FOUND) {
         unknown_handle(core, attempt);
     } else if (attempt->queued->recalls) {
+        if (event->error) {
+            wp_log(WP_LOG_WARN, "link_refused", "reason=%s", wp_error_slug(event->error));
+        }
         const Wp__LinkState *state = wp_decoded(core, &wp__link_state__descriptor, event->answer.payload);
         recall_end(core, attempt, event->error || !state || state->was_released, false);
     } else if (event->error == WP_E_STALE_DEVICES && link->entry->stale < WP_LINK_STALE_MAX) {
