@@ -878,6 +878,7 @@ def test_wardpost_and_its_agent_answer_with_every_released_member(release, make_
     assert len(old_commands.types) >= MINIMUM["wardpost"]
     assert len(old_requests.types) >= MINIMUM["agent"]
     missing = old_commands.missing_from(commands) + old_requests.missing_from(requests)
-    # A correction was a page of its own, and is now a reply on its page.
-    missing = [line for line in missing if not re.search(r"^correct: |\.corrects\b|\.corrected_by\b", line)]
+    # The changelog has the upgrade step for each of these.
+    breaks = r"^correct: |\.corrects\b|\.corrected_by\b|\.work\.starts_urgent\b|\.declined\[\]\.verified\b"
+    missing = [line for line in missing if not re.search(breaks, line)]
     assert not missing, "\n".join(missing)

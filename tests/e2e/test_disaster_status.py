@@ -275,8 +275,8 @@ def test_a_missing_bridge_is_an_alarm_until_forgotten(make_playground: Callable[
 
     def all_see(bridges: dict[str, bool], missing: list[str]) -> bool:
         views = [cluster.admin("GET", "/v1/cluster", node=router) for router in ROUTERS]
-        rows = [{"name": name, "up": up} for name, up in bridges.items()]
-        return all(view["bridges"] == rows and alarms(view, "bridge-down") == missing for view in views)
+        return all({row["name"]: row["up"] for row in view["bridges"]} == bridges and
+                   alarms(view, "bridge-down") == missing for view in views)
 
     # bridge-2 never runs. bridge-1 runs, but has lost a STAT device, and ignores a retired sender.
     cluster.ctl("bridge", "secrets", "lab", "bridge-2", cwd=cluster.dir)

@@ -25,8 +25,10 @@ class Project:
     def __init__(self, root):
         self.root = root
         (root / "tools").mkdir(parents=True)
-        for name in ("tools/lint", ".clang-format", ".clang-tidy", ".flake8", "mypy.ini", ".gitignore"):
+        for name in ("tools/lint", "tools/levels.py", ".clang-format", ".clang-tidy", ".flake8", "mypy.ini",
+                     ".gitignore"):
             shutil.copy(ROOT / name, root / name)
+        self.write("proto/frame.h", "#define WP_FEATURE_LEVEL_MAX 7U\n")
         self.exempt()
         command = f"cc -I{root} -DFROM_THE_BUILD=1 -flto -ffat-lto-objects -c base/built.c"
         database = [{"directory": str(root), "file": "base/built.c", "command": command}]
@@ -96,7 +98,7 @@ def test_new_files_may_use_exempt_files(project):
     project.write("tools/new", '#!/bin/sh\n. "$(dirname "$0")/old.sh"\nls "$folder"\n')
     project.write("tests/test_untyped.py", UNTYPED_PYTHON)
     project.write("build/ignored.c", UNFORMATTED_C)
-    assert "files checked: 5, exempt: 3" in project.lint(status=0)  # The fifth is tools/lint.
+    assert "files checked: 7, exempt: 3" in project.lint(status=0)  # Three are the linter's own.
 
 
 @pytest.mark.full

@@ -11,6 +11,7 @@ from catchup import check_digests
 from conftest import SLOW, wait_until
 from disasters import empty
 from enrolled import await_plan, enrol
+from persons import Person
 from runbooks import commands_of, part_of
 
 
@@ -76,9 +77,9 @@ def test_a_restore_does_not_shorten_response_times(playground, people, tmp_path)
 
 
 @pytest.mark.full
-def test_a_page_that_had_a_status_goes_on_by_letters(playground, people, tmp_path):
+def test_a_page_that_had_a_status_continues_as_a_new_page(playground, people, tmp_path):
     """The restored cluster does not know the pages. Ada finishes one of them while it is down."""
-    agents = noor, ada, omar = [people(user) for user in ("noor", "ada", "omar")]
+    noor, ada, omar = [people(user) for user in ("noor", "ada", "omar")]
     playground.ctl("backup", "create", tmp_path / "backup")
 
     def shown(agent, text, holds=bool):
@@ -109,24 +110,21 @@ def test_a_page_that_had_a_status_goes_on_by_letters(playground, people, tmp_pat
     playground.ctl("backup", "restore", tmp_path / "backup", "--yes")
     playground.ctl("device", "release", "--all")
 
-    assert shown(noor, "gave oxygen")["page_key"] == shown(noor, "bed 2")["key"]
-    shows(noor, "bed 1", "Taken by ada", True)
-    noor.ask("send", page=read(noor, "bed 1"), text="since noon")
-    read(ada, "since noon")
-    ada.ask("forward", key=read(ada, "bed 1"), to="omar")
-    shows(noor, "bed 1", "Waiting for omar", True)
-    for text in "since when?", "since noon":
-        read(omar, text)
-    omar.ask("take", key=read(omar, "bed 1"))
-    shows(ada, "bed 1", "Taken by omar", False)
-    omar.ask("finish", key=read(omar, "bed 1"))
-    for agent in agents:
-        shows(agent, "bed 1", "Done", False)
-    for agent in noor, ada:
-        for page in "bed 2", "bed 3":
-            shows(agent, page, "Done", False)
-    assert noor.texts("@ada") == ["bed 1", "bed 2", "bed 3", "since when?", "gave oxygen", "since noon",
-                                  "Forwarded to omar."]
+    refused = shown(ada, "gave oxygen", lambda row: row.get("can_continue"))
+    Person(ada.home).wardpost("continue", refused["id"])
+    answer = shown(noor, "gave oxygen", lambda row: "work" in row)
+    assert answer["lane"] == "urgent" and answer["text"].endswith(": bed 2")
+
+    def old(agent, text):
+        return shown(agent, text, lambda row: row["text"] == text and row["work"].get("untracked"))
+
+    status = old(noor, "bed 1")["status"]
+    assert (status["text"], status["note"]) == ("Taken by ada", "No longer tracked")
+    assert old(noor, "bed 3")["status"]["text"] == "Done"
+    assert noor.ask("send", page=old(noor, "bed 1")["key"], text="since noon")["continued"]
+    assert shown(ada, "since noon")["work"]["open"]
+    assert ada.ask("forward", key=old(ada, "bed 1")["key"], to="omar")["continued"]
+    assert shown(omar, "since when?")["text"].startswith("Forwarded from noor, ")
 
 
 def result_send(bridge, number):

@@ -382,8 +382,8 @@ def test_pages_follow_somebody_who_has_signed_out(playground, people, sign_in):
     omar.stop()
 
     noor = sign_in("noor")
-    for text in "refused page", "refused forward":
-        assert row(noor, text)["status"]["code"] == "undelivered"
+    assert row(noor, "refused page")["status"]["code"] == "undelivered"
+    assert not row(noor, "refused forward")  # It never left the other phone, which said so.
     assert "newcomer" not in row(noor, "second page")["status"]["text"]
     assert row(noor, "give fluids")["signed"] and noor.ask("search", text="potassium 4.1")["messages"]
 

@@ -109,7 +109,7 @@ def test_an_answer_to_one_page_of_a_team_stays_with_that_page(playground: Playgr
     with Device(playground.endpoint(), *playground.add_person("lab")) as lab:
         assert lab.publish("", b"K 2.1", topic="wp/v1/team/icu").code == 0
     member("forward", arrived(cem, "#icu", "K 2.1")["id"], "dee")
-    arrived(dee, "@lab", "K 2.1")
+    wait_until(lambda: "".join(dee.texts("@cem")).endswith(": K 2.1"), 60, "the page that quotes the result")
     ann.ask("send", team="icu", text="bed 7")
     ben.ask("send", team="icu", text="bed 2")
     arrived(cem, "#icu", "bed 7")
