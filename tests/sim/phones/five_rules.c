@@ -200,7 +200,9 @@ static void forward_judge(
     }
     for (size_t i = 0; i < views->count; i++) {
         const struct sim_phone *phone = views->of[i].phone;
-        if (sim_person_bit(phone->user) == writer && !sim_work_is(page_of(views, i), "settled")) {
+        /* An urgent report that replaces an open STAT is a STAT, whose forward ends with any Take. */
+        if (sim_person_bit(phone->user) == writer && !sim_work_is(page_of(views, i), "settled") &&
+            !(wp_json_is(page_of(views, i), "lane", "stat") && (page->takers & writer))) {
             sim_count(&returned);
             if (!sim_status_is(page_of(views, i), "unanswered")) {
                 sim_verdict_unless_stranger(&returned, forward,
