@@ -124,8 +124,11 @@ static void latecomer_judge(struct sim_phone *phone)
         const struct sim_post *page = post->page;
         bool is_holder =
             page->to[0] == '%' && sim_members(page->to) == person && phone->created_us < page->written_us;
-        if (!post->is_linked || post->kind != SIM_POST_REPLY || post->is_withdrawn || !is_holder ||
-            page->enders || (page->forwarded & person) || sim_person_bit(post->writer) == person) {
+        /* The recall of a page takes its sender's replies along. */
+        bool is_withdrawn =
+            post->is_withdrawn || (page->is_withdrawn && strcmp(post->writer, page->writer) == 0);
+        if (!post->is_linked || post->kind != SIM_POST_REPLY || is_withdrawn || !is_holder || page->enders ||
+            (page->forwarded & person) || sim_person_bit(post->writer) == person) {
             continue;
         }
         json_t *found = sim_screen_find(phone, page);
