@@ -626,7 +626,7 @@ int wp_recall_previewed_request(struct wp_core *core, struct wp_request *request
     struct wp_row row;
     Wp__HomeMessage *message;
     int error = wp_message_get(core, wp_json_number(request->in, "key"), &row, &message);
-    if (error || row.state != WP__HOME_STATE__HOME_NEW || message->offered) {
+    if (error || (row.state != WP__HOME_STATE__HOME_NEW && !message->is_set_aside) || message->offered) {
         return error;
     }
     message->offered = true;

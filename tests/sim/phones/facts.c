@@ -197,6 +197,7 @@ struct sim_post *sim_post_add(const struct sim_post *post)
     for (const struct sim_post *earlier = added->page; earlier < added && age < 64; earlier++) {
         if (earlier->page == added->page) {
             added->knows |= (uint64_t)((earlier->receivers & sim_person_bit(added->writer)) != 0) << age;
+            added->has_read |= (uint64_t)((earlier->readers & sim_person_bit(added->writer)) != 0) << age;
             added->follows |= (uint64_t)((earlier->openers & sim_person_bit(added->writer)) != 0) << age++;
         }
     }
@@ -317,7 +318,7 @@ void sim_post_continue(struct sim_post *post, const char *address, const char *t
 {
     post->kind = SIM_POST_FIRST;
     post->page = post;
-    post->follows = post->former_readers = 0;
+    post->follows = post->has_read = post->former_readers = 0;
     (void)snprintf(post->to, sizeof post->to, "%s", address);
     (void)snprintf(post->text, sizeof post->text, "%s", text);
     named_extend();

@@ -21,11 +21,13 @@ struct sim_post {
     struct sim_post *page; /* What it replies to or forwards. A first post names itself. */
     uint64_t written_us;
     uint32_t openers;        /* Who has opened it. */
+    uint32_t readers;        /* Who has opened its text, and not only a notice of it. */
     uint32_t recall_openers; /* Who has opened it as withdrawn. */
     uint32_t responders;     /* Who has opened it, and then answered, taken or finished its page. */
     uint32_t receivers;      /* On whose phones it has been. */
-    uint64_t follows; /* A bit for each earlier post of its page, by age, that its writer had opened. */
-    uint64_t knows;   /* The same for those that had been on a phone of its writer. */
+    uint64_t follows;  /* A bit for each earlier post of its page, by age, that its writer had opened. */
+    uint64_t has_read; /* The same for those whose text its writer had opened. */
+    uint64_t knows;    /* The same for those that had been on a phone of its writer. */
     const struct sim_post
         *heading;            /* Of a reply: the page or correction that its writer saw when she began. */
     bool has_response;       /* Somebody is or was among `responders`. */

@@ -155,7 +155,7 @@ static void mark_judge(const struct sim_views *views, const struct sim_post *tex
         if (post->page != text->page) {
             continue;
         }
-        for (size_t i = 0; i < views->count && post->kind == SIM_POST_REPLY && (text->follows >> age & 1);
+        for (size_t i = 0; i < views->count && post->kind == SIM_POST_REPLY && (text->has_read >> age & 1);
             i++) {
             const json_t *mark = json_object_get(sim_screen_post(views->of[i].found, text), "crossed");
             const json_t *other = sim_screen_post(views->of[i].found, post);

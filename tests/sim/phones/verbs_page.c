@@ -89,6 +89,9 @@ static void messages_read(struct sim_phone *phone, const json_t *messages)
         if (post) {
             post->openers |= sim_person_bit(phone->user);
         }
+        if (post && !json_object_get(message, "notice")) {
+            post->readers |= sim_person_bit(phone->user);
+        }
         if (post && sim_status_is(message, "withdrawn")) {
             post->recall_openers |= sim_person_bit(phone->user);
         }
@@ -113,6 +116,11 @@ static json_t *page_open(const struct sim_step *step)
     json_array_extend(shown, json_object_get(found, "replies"));
     json_array_extend(shown, json_object_get(found, "later_reports"));
     messages_read(phone, shown);
+    const json_t *page = json_object_get(found, "page");
+    if (json_object_get(page, "headings")) {
+        sim_phone_ask(
+            phone, "previewed", "{s:I}", "key", wp_json_number(json_object_get(page, "work"), "heading"));
+    }
     json_decref(shown);
     json_decref(found);
     return sim_screen_find(phone, step->post);
