@@ -218,8 +218,12 @@ static void phone_lock(const struct sim_step *step)
 
 static void session_end(const struct sim_step *step)
 {
-    require(sim_admin(
-        "POST", NULL, "/v1/users/%s/devices/%s/end-session", step->phone->user, step->phone->device));
+    const json_t *answer = sim_admin(
+        "POST", NULL, "/v1/users/%s/devices/%s/end-session", step->phone->user, step->phone->device);
+    /* The request is repeated if a fault has lost its answer, and then finds no device. */
+    if (sim_faults_count() == 0 || !wp_json_is(answer, "error", "not-found")) {
+        require(answer);
+    }
     sim_phones_settle();
 }
 
